@@ -301,11 +301,7 @@ final class StoreParts {
    * size. Each task is retried if it fails.
    */
   private void startExpiry() {
-    var leases =
-        new LeaseExpiry(
-            role.leadership(),
-            role.elected() ? role.identity()::term : null,
-            this::submitInBackground);
+    var leases = new LeaseExpiry(role.leadership(), role.elected(), this::submitInBackground);
     PacedJob measure = threads.onReader(size::measure);
     long everyNth = SIZE_PERIOD.dividedBy(LeaseExpiry.PERIOD);
     var ticks = new AtomicLong();

@@ -284,9 +284,6 @@ public final class Applier {
   }
 
   private Integer expire(Command.ExpireLeases expire) {
-    if (expire.newLeader()) {
-      leases.renewAll();
-    }
     List<Lease> ended = leases.expired(expire.leasesMax(), expire.overdue());
     if (!mirror.owns()) {
       // Don't expire these leases. A mirror's leases expire at its source, and a frozen store's

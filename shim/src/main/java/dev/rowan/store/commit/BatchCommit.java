@@ -254,6 +254,7 @@ final class BatchCommit {
   private void attempt(List<QueuedCommand<?>> batch, boolean one)
       throws LogException, InterruptedException {
     grace.extendLeases();
+    grace.enterTerm(identity.term());
     try (PendingBatch pending = state.newBatch()) {
       Applier applier = new Applier(pending, identity, renewals(), quota);
       List<Runnable> responses = apply(one ? batch.subList(0, 1) : batch, applier, pending);

@@ -4,8 +4,6 @@ import dev.rowan.store.model.Leadership;
 import dev.rowan.store.request.Command;
 import java.time.Duration;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /** Revokes expired leases. Runs on the timer thread. */
 public final class LeaseExpiry {
@@ -19,23 +17,18 @@ public final class LeaseExpiry {
   private static final Duration NON_LEADER_DELAY = Duration.ofSeconds(2);
 
   private final Leadership leadership;
-  private final @Nullable LongSupplier electedTerm;
+  private final boolean elected;
   private final Consumer<Command<?>> submit;
-
-  /** The last term in which this member was the leader. */
-  private long lastLeaderTerm = -1;
 
   /**
    * Creates the lease expiry task for one instance.
    *
-   * @param electedTerm supplies the current term if only an elected leader appends; null if all
-   *     instances append
+   * @param elected whether only an elected leader appends, rather than all instances
    * @param submit submits a command without waiting for its response
    */
-  public LeaseExpiry(
-      Leadership leadership, @Nullable LongSupplier electedTerm, Consumer<Command<?>> submit) {
+  public LeaseExpiry(Leadership leadership, boolean elected, Consumer<Command<?>> submit) {
     this.leadership = leadership;
-    this.electedTerm = electedTerm;
+    this.elected = elected;
     this.submit = submit;
   }
 
@@ -48,18 +41,8 @@ public final class LeaseExpiry {
    */
   public void expire(boolean leases) {
     boolean leads = leadership.isLeader();
-    if (electedTerm == null) {
-      Duration overdue = leads ? Duration.ZERO : NON_LEADER_DELAY;
-      if (leases) {
-        submit.accept(new Command.ExpireLeases(LEASES_MAX, overdue));
-      }
-    } else if (leads) {
-      long term = electedTerm.getAsLong();
-      boolean newLeader = term != lastLeaderTerm;
-      lastLeaderTerm = term;
-      if (leases || newLeader) {
-        submit.accept(new Command.ExpireLeases(LEASES_MAX, Duration.ZERO, newLeader));
-      }
+    if (leases && (leads || !elected)) {
+      submit.accept(new Command.ExpireLeases(LEASES_MAX, leads ? Duration.ZERO : NON_LEADER_DELAY));
     }
   }
 }

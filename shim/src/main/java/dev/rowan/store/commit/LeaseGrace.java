@@ -38,7 +38,11 @@ final class LeaseGrace {
   /** The point in time up to which leases have been extended. */
   private long extendedUntilNanos;
 
-  LeaseGrace(Lessor leases, LongSupplier nanoTime) {
+  /** The term in which leases were last reset to their full TTL. */
+  private long term;
+
+  LeaseGrace(Lessor leases, long term, LongSupplier nanoTime) {
+    this.term = term;
     this.leases = leases;
     this.nanoTime = nanoTime;
     workStartNanos = nanoTime.getAsLong();
@@ -122,6 +126,18 @@ final class LeaseGrace {
     if (since != 0) {
       leases.extendAll(now - later(since, extendedUntilNanos));
       extendedUntilNanos = now;
+    }
+  }
+
+  /**
+   * Resets every lease to its full TTL if the term has changed, as etcd does, because renewals may
+   * have failed while there was no leader. Runs before any command is applied, so that a new leader
+   * never judges a lease by its old deadline.
+   */
+  void enterTerm(long current) {
+    if (current != term) {
+      term = current;
+      leases.renewAll();
     }
   }
 

@@ -131,7 +131,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
       Host host) {
     this.revisionLog = revisionLog;
     this.state = state;
-    this.grace = new LeaseGrace(state.meta().leases(), host.clock()::nanoTime);
+    this.grace = new LeaseGrace(state.meta().leases(), identity.term(), host.clock()::nanoTime);
     this.failover = failover;
     this.reader = new LogReader(revisionLog, state, failover, host);
     this.commits =

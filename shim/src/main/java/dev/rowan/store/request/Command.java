@@ -166,16 +166,8 @@ public sealed interface Command<R> {
    *
    * @param leasesMax the maximum number of leases to revoke; the rest are left for the next run
    * @param overdue how long ago a lease must have expired in order to be revoked
-   * @param newLeader whether this member has just become the quorum's leader. If so, every lease is
-   *     first reset to its full TTL, as in etcd, because renewals may have failed while there was
-   *     no leader (L-8)
    */
-  record ExpireLeases(int leasesMax, Duration overdue, boolean newLeader)
-      implements Command<Integer> {
-    public ExpireLeases(int leasesMax, Duration overdue) {
-      this(leasesMax, overdue, false);
-    }
-  }
+  record ExpireLeases(int leasesMax, Duration overdue) implements Command<Integer> {}
 
   /** A command that only a mirror uses. */
   sealed interface OfMirror<R> extends Command<R> {}

@@ -17,7 +17,6 @@ import org.junit.jupiter.api.Test;
 final class LeaseExpiryTest {
   private final List<Command<?>> submitted = new ArrayList<>();
   private boolean isLeader = true;
-  private long term = 1;
 
   /** A leadership state that the test controls. */
   private final class FakeLeadership implements Leadership {
@@ -50,28 +49,24 @@ final class LeaseExpiryTest {
   }
 
   @Test
-  void quorumLeaderRenewsAllLeasesOncePerTerm() {
-    LeaseExpiry expiry = new LeaseExpiry(new FakeLeadership(), () -> term, submitted::add);
+  void quorumLeaderRevokesLeasesWithoutDelay() {
+    LeaseExpiry expiry = new LeaseExpiry(new FakeLeadership(), true, submitted::add);
 
-    assertThat(checkOnce(expiry).newLeader()).isTrue();
-    assertThat(checkOnce(expiry).newLeader()).isFalse();
-    term = 3;
-    assertThat(checkOnce(expiry).newLeader()).isTrue();
-    assertThat(checkOnce(expiry).newLeader()).isFalse();
+    assertThat(checkOnce(expiry).overdue()).isZero();
   }
 
   @Test
   void quorumFollowerRevokesNoLeases() {
     isLeader = false;
 
-    new LeaseExpiry(new FakeLeadership(), () -> term, submitted::add).expire(true);
+    new LeaseExpiry(new FakeLeadership(), true, submitted::add).expire(true);
 
     assertThat(submitted).isEmpty();
   }
 
   @Test
   void nonLeaderOnSharedDatabaseRevokesLeasesLaterThanLeader() {
-    LeaseExpiry expiry = new LeaseExpiry(new FakeLeadership(), null, submitted::add);
+    LeaseExpiry expiry = new LeaseExpiry(new FakeLeadership(), false, submitted::add);
 
     Command.ExpireLeases leaders = checkOnce(expiry);
     isLeader = false;
@@ -79,18 +74,13 @@ final class LeaseExpiryTest {
 
     assertThat(leaders.overdue()).isZero();
     assertThat(others.overdue()).isGreaterThanOrEqualTo(Duration.ofSeconds(1));
-    assertThat(leaders.newLeader()).isFalse();
-    assertThat(others.newLeader()).isFalse();
   }
 
   @Test
-  void storeWithoutLeasesRunsLeaseExpiryOnlyAfterElection() {
-    LeaseExpiry elected = new LeaseExpiry(new FakeLeadership(), () -> term, submitted::add);
+  void storeWithoutLeasesRunsNoLeaseExpiry() {
+    new LeaseExpiry(new FakeLeadership(), true, submitted::add).expire(false);
+    new LeaseExpiry(new FakeLeadership(), false, submitted::add).expire(false);
 
-    new LeaseExpiry(new FakeLeadership(), null, submitted::add).expire(false);
-    elected.expire(false);
-    elected.expire(false);
-
-    assertThat(submitted).containsExactly(new Command.ExpireLeases(500, Duration.ZERO, true));
+    assertThat(submitted).isEmpty();
   }
 }

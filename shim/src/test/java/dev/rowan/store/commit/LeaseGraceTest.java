@@ -16,7 +16,7 @@ final class LeaseGraceTest {
 
   private long nanos = 1;
   private final Lessor leases = new Lessor(() -> nanos);
-  private final LeaseGrace grace = new LeaseGrace(leases, () -> nanos);
+  private final LeaseGrace grace = new LeaseGrace(leases, 2, () -> nanos);
 
   private Lease lease() {
     leases.grant(7, TTL_SECONDS, 0);

@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,6 +46,25 @@ final class SequencerOutageTest {
 
   /** The exceptions that the next appends throw instead of appending. */
   private final Queue<LogException> thrown = new ConcurrentLinkedQueue<>();
+
+  private final AtomicLong term = new AtomicLong(2);
+
+  /** Renewals that waited for the election are the first commands of the new leader (L-8). */
+  @Test
+  void firstRenewalInNewTermKeepsOverdueLease() throws Exception {
+    try (RevisionLog log = Endpoint.parse("", directory).open(true);
+        Sequencer sequencer = sequencer(log)) {
+      LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setID(7).setTTL(1).build();
+      sequencer.submit(new Command.LeaseGrant(grant)).get();
+      LeaseTimeToLiveRequest query = LeaseTimeToLiveRequest.newBuilder().setID(7).build();
+      await().until(() -> sequencer.submit(new Command.LeaseTimeToLive(query)).get().getTTL() < 0);
+
+      term.incrementAndGet();
+
+      LeaseKeepAliveRequest renewal = LeaseKeepAliveRequest.newBuilder().setID(7).build();
+      assertThat(sequencer.submit(new Command.LeaseKeepAlive(renewal)).get().getTTL()).isPositive();
+    }
+  }
 
   @Test
   void successfulWriteDoesNotClearReadOutage() throws Exception {
@@ -191,7 +211,7 @@ final class SequencerOutageTest {
             loaded,
             null,
             null,
-            Identity.of(loaded.head().clusterId(), 1, 2),
+            Identity.of(loaded.head().clusterId(), 1, term::get),
             timeout,
             SmallStore.host());
     sequencer.start();
