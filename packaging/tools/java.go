@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-const home = "/opt/rowan"
+const home, mainClass = "/opt/rowan", "dev.rowan.cli.Main"
 
 // command returns the command line that starts the server, which is the same as in the
 // distribution's bin/rowan. more contains additional JVM flags, and cluster is the value of
@@ -33,7 +33,7 @@ func command(more []string, cluster string, terminal bool, args []string) []stri
 		"-Dorg.sqlite.lib.path="+home+"/lib/native",
 		"-Djava.library.path="+home+"/lib/native",
 		"-Drowan.terminal="+word,
-		"-cp", home+"/lib/rowan.jar", "dev.rowan.cli.Main")
+		"-cp", home+"/lib/rowan.jar", mainClass)
 	return append(command, args...)
 }
 

@@ -67,9 +67,17 @@ func serve(args []string) error {
 		return err
 	}
 	javaOpts := os.Getenv("ROWAN_JAVA_OPTS")
-	profile, err := profileFlags(os.Getenv("ROWAN_PROFILE"), javaOpts, memoryMiB(os.DirFS("/")))
+	memory := memoryMiB(os.DirFS("/"))
+	remaining, err := remainingMiB(os.DirFS("/"), memory)
 	if err != nil {
 		return err
+	}
+	profile, err := profileFlags(os.Getenv("ROWAN_PROFILE"), javaOpts, remaining)
+	if err != nil {
+		return err
+	}
+	if remaining < memory {
+		profile = append(profile, fmt.Sprintf("-XX:MaxRAM=%dm", remaining))
 	}
 	command := command(append(profile, userFlags(javaOpts)...), os.Getenv("ETCD_INITIAL_CLUSTER"),
 		term.IsTerminal(2), args)

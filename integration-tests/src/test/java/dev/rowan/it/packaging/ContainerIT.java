@@ -119,4 +119,15 @@ final class ContainerIT {
 
     assertThat(etcdctl("get greeting")).isEqualTo("greeting\nhello\n");
   }
+
+  @ParameterizedTest
+  @CsvSource({"128m, separate container", "192m, No problems found."})
+  void commandInSmallContainerDoesNotGetTheServerKilled(String memory, String output) {
+    start(memory, "65532");
+    etcdctl("put greeting hello");
+
+    assertThat(exec("exec", NAME, "rowan", "status").output()).contains(output);
+
+    assertThat(etcdctl("get greeting")).isEqualTo("greeting\nhello\n");
+  }
 }
