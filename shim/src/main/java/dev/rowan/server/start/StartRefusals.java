@@ -494,6 +494,10 @@ final class StartRefusals {
    * as a different user than Rowan's image runs as.
    */
   static String explain(LogException failure, Endpoint location) {
+    if (String.valueOf(failure.getMessage()).endsWith("Read-only file system")) {
+      return failure.getMessage()
+          + ". Choose a writable volume; under systemd, that is /var/lib/rowan";
+    }
     String owner = location instanceof Endpoint.Sqlite(Path file) ? owner(file) : "";
     if (owner.isEmpty() && failure.getCause() instanceof AccessDeniedException denied) {
       owner = owner(Path.of(denied.getFile()));
