@@ -2,6 +2,9 @@ package dev.rowan.telemetry.metrics;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
+import io.prometheus.metrics.model.registry.MultiCollector;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.stream.Stream;
@@ -17,16 +20,29 @@ final class ProcessMetrics {
   private ProcessMetrics() {}
 
   static void register(Registrar register) {
-    io.prometheus.metrics.instrumentation.jvm.ProcessMetrics.builder()
-        .register(register.registry());
+    Registrar process = new Registrar(new PrometheusRegistry());
+    io.prometheus.metrics.instrumentation.jvm.ProcessMetrics.builder().register(process.registry());
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
-      register.gauge("Open file descriptors.", system::getOpenFileDescriptorCount, "os_fd_used");
+      process.gauge("Open file descriptors.", system::getOpenFileDescriptorCount, "os_fd_used");
       register.gauge(
           "Maximum number of open file descriptors.",
           system::getMaxFileDescriptorCount,
           "os_fd_limit");
     }
+    register.registry().register((MultiCollector) () -> scrapeIfPossible(process.registry()));
     jvm(register);
+  }
+
+  /**
+   * Java needs a free file descriptor to count the open ones. Without one, the other metrics must
+   * still be served.
+   */
+  private static MetricSnapshots scrapeIfPossible(PrometheusRegistry process) {
+    try {
+      return process.scrape();
+    } catch (InternalError outOfDescriptors) {
+      return new MetricSnapshots();
+    }
   }
 
   private static void jvm(Registrar register) {
