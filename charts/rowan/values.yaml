@@ -173,7 +173,7 @@ tls:
 # Continuous backup; see docs/backup.md.
 backup:
   # s3://bucket/prefix, or file:///directory on a volume that all pods share. If empty, backups are
-  # disabled. To discontinue a backup that has run, set it to "off".
+  # disabled. To discontinue a backup that has run, set it to "off", with the quotes.
   url: ""
   interval: 10s
   retention: 7d

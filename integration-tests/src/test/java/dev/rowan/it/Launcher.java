@@ -150,9 +150,9 @@ public final class Launcher {
     }
 
     private static void fill(Path directory) throws IOException {
-      Path bulkLoad = Files.createTempDirectory(DIRECTORIES, "filling");
-      untrained(bulkLoad);
-      Files.move(bulkLoad, directory, StandardCopyOption.ATOMIC_MOVE);
+      Path staging = Files.createTempDirectory(DIRECTORIES, "staging");
+      untrained(staging);
+      Files.move(staging, directory, StandardCopyOption.ATOMIC_MOVE);
     }
 
     /**

@@ -153,7 +153,7 @@ public final class QuorumLog implements SharedLog {
   @Override
   public Head head() throws LogException {
     checkOpen();
-    String operation = "asking the quorum for the head";
+    String operation = "asking the quorum for the latest revision";
     try {
       long index = await(member.readIndex(), operation);
       if (!machine.awaitApplied(index, timeout)) {

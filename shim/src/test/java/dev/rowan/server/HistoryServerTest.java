@@ -146,7 +146,7 @@ class HistoryServerTest {
               "TIME  revision 2  created, 5 bytes");
       assertThat(then.out()).isEqualTo("bye\n");
       assertThat(deleted.out()).contains("4  deleted  greeting");
-      assertThat(before.err()).contains("no such deletion of g");
+      assertThat(before.err()).contains("no matching deletion of g");
       assertThat(never.status()).isEqualTo(1);
       assertThat(never.err()).contains("greeting or /registry/greeting did not exist at that time");
       changes = history.out();

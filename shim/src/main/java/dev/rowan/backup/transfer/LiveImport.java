@@ -180,7 +180,7 @@ public final class LiveImport {
       return notCompared(e.getStatus().getCode() + ": " + e.getStatus().getDescription());
     }
     if (theirs.getCompactRevision() != ours.compactRevision()) {
-      return notCompared("the source was compacted in the meantime");
+      return notCompared("the source has compacted that revision");
     }
     if (theirs.getHash() != ours.hash()) {
       throw new CommandException(

@@ -61,7 +61,7 @@ public final class Inspector {
       if (!found) {
         String names = search.searched();
         throw search.notFoundError(
-            notFoundMessage(inspection, names), "nothing is known of " + names);
+            notFoundMessage(inspection, names), "no changes were found for " + names);
       }
     }
   }
@@ -230,7 +230,7 @@ public final class Inspector {
             case MANIFEST -> "no deleted object of " + names + " is still missing";
             case OWNERSHIP ->
                 "no recreated object of " + names + " is missing its owners or field managers";
-            case TEXT, YAML, JSON -> "no such deletion of " + names + " is known";
+            case TEXT, YAML, JSON -> "no matching deletion of " + names + " was found";
           };
     };
   }
