@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A summary of a store that has received writes. It is read without opening or locking the store.
  *
- * @param position the number of batches appended so far
+ * @param position the position of the log's {@link Head}
  * @param token the token of the latest batch
  * @param clusterId the cluster id if the store is a file; 0 on a database server
  * @param firstKey the key of the oldest row; empty if the log has no rows

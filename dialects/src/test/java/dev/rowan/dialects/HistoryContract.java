@@ -236,8 +236,7 @@ public interface HistoryContract extends LogFixture {
   }
 
   /**
-   * An instance without history retention may prune the same rows a minute after the leader has
-   * moved them.
+   * An instance that retains no history may prune rows a minute after another instance has moved them into the history.
    */
   @Test
   default void pruningAlreadyMovedRowsLeavesNoGap() throws LogException {

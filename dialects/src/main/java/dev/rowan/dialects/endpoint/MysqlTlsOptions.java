@@ -43,7 +43,7 @@ final class MysqlTlsOptions {
     this.warnings = warnings;
   }
 
-  /** Applies an option that comes from one of kine's flags. */
+  /** Applies an option that was set by a kine-compatible command-line flag, not by the URL. */
   void flag(String name, String value) {
     if (name.equals("sslmode")) {
       flagsMode = toDriverMode(Setting.ofUrl(name, value));

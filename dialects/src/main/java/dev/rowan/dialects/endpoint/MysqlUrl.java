@@ -115,7 +115,7 @@ final class MysqlUrl {
     return url.endpoint();
   }
 
-  /** Applies an option that comes from one of kine's flags. */
+  /** Applies an option that was set by a kine-compatible command-line flag, not by the URL. */
   private void flag(String name, String value) {
     if (name.equals(ServerDatabase.CONNECTIONS_MAX)) {
       option(name, value);

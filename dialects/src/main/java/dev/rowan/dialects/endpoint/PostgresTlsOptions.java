@@ -62,7 +62,7 @@ final class PostgresTlsOptions {
 
   private final @Nullable Setting root;
 
-  /** The effective sslmode. Its origin names the setting that determined the mode. */
+  /** The effective sslmode. {@link Setting#origin} names the setting that determined it. */
   private final @Nullable Setting mode;
 
   /** A setting that only {@link PostgresTls} can apply, or null if there is none. */

@@ -53,7 +53,7 @@ import org.slf4j.LoggerFactory;
  * Builds the statements that write the history. Values are inlined, so that one round trip can
  * carry several statements. Thread safe.
  *
- * <p>Each transaction first updates the state row, which makes concurrent transactions wait. In
+ * <p>Each transaction first updates the single row of {@code history_state}, which makes concurrent transactions wait. In
  * this example, the log was compacted at revision 45, and then pruned up to revision 40 by an
  * instance that retains no history:
  *
@@ -143,7 +143,7 @@ public final class HistoryWrites {
 
   /**
    * Returns a statement that adds the given number of key and value bytes to the size of the
-   * history. With 0, the statement only locks the state row, so that other transactions wait.
+   * history. With 0, the statement only locks the row of {@code history_state}, so that other transactions wait.
    */
   public String countBytes(long bytes) {
     return queries.inlined(addBytes(inline(bytes)));
@@ -213,7 +213,7 @@ public final class HistoryWrites {
    * Returns statements that copy rows from the log into the history. The rows must then be pruned
    * in the same transaction.
    *
-   * @param ids the ids of the part's rows
+   * @param ids the ids of the rows that {@link #nextPart} chose
    * @param ends the end revision of each row; 0 for an excluded row
    */
   public List<String> copyToHistory(

@@ -47,12 +47,12 @@ final class MysqlDataSource extends ServerDataSource {
     this.properties = properties;
   }
 
-  /** Returns a source for the same hosts, with no database selected. */
+  /** Returns a data source for the same hosts, with no database selected. */
   MysqlDataSource withoutDatabase() {
     return new MysqlDataSource(hosts, "", properties);
   }
 
-  /** Returns a source for the same hosts, with one property changed. */
+  /** Returns a data source for the same hosts, with one property changed. */
   MysqlDataSource with(String property, String value) {
     Properties other = new Properties();
     other.putAll(properties);

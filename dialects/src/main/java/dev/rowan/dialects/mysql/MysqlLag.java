@@ -28,8 +28,7 @@ final class MysqlLag {
   static final Duration LAG_MAX = Duration.ofMinutes(5);
 
   /**
-   * The stall timeout and the lag timeout restart if the interval between two checks exceeds this
-   * duration.
+   * If two checks are further apart than this, the timers for {@link #STALL_TIMEOUT} and {@link #LAG_MAX} are reset.
    */
   private static final Duration CHECK_INTERVAL_MAX = Duration.ofSeconds(5);
 

@@ -115,7 +115,7 @@ final class PostgresAppend {
           + " ORDER BY position DESC LIMIT 1";
 
   /**
-   * The parameters are the highest pruned revision, the number of batches to remember, the row ids,
+   * The pruning statement. Its parameters are the highest pruned revision, the number of batches whose heads are retained, the row ids,
    * and the row limit (twice). With a join, or without the lower bound on the meta rows, the
    * planner would scan whole tables.
    */
@@ -242,7 +242,7 @@ final class PostgresAppend {
     }
   }
 
-  /** Deletes the given rows, and the records of old batches. */
+  /** Deletes the given rows, and the heads and meta row tombstones of old batches. */
   static void prune(Connection connection, PostgresSchema schema, long[] ids) throws SQLException {
     try (PreparedStatement prune = connection.prepareStatement(schema.qualify(PRUNE))) {
       new PostgresParameters()

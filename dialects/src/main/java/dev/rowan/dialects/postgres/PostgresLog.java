@@ -169,8 +169,7 @@ final class PostgresLog extends ServerLog {
   @Override
   protected void prune(Connection connection, long[] ids, HistoryStatements before)
       throws SQLException, LogException {
-    // Read the head to verify that no failover has occurred, because these rows may still be needed
-    // on a different server.
+    // Read the head to verify that no failover has occurred, because a new primary may still need these rows.
     var _ = reads.head(connection);
     List<String> all = new ArrayList<>(before.of(null));
     if (all.isEmpty()) {

@@ -79,7 +79,7 @@ final class PostgresReads extends ServerReads {
   }
 
   /**
-   * Reads a snapshot from the first eight columns of {@link #HEAD_AND_ROLE}, which start at column
+   * Reads the head and the pruning progress from the first eight columns of {@link #HEAD_AND_ROLE}, which start at column
    * {@code first} of the result.
    */
   static Snapshot snapshotOfPrimary(

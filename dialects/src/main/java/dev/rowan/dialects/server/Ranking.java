@@ -38,7 +38,7 @@ final class Ranking {
   record Incumbent(@Nullable Address address, boolean stalled, boolean locked, long clusterId) {}
 
   /**
-   * @param rivals the addresses that lead to a different server or cluster than the winner's
+   * @param rivals the addresses of writable servers other than the chosen server or its cluster
    * @param clusterId the cluster ID of the instance's store if a server with a different store has
    *     been seen, otherwise 0
    */

@@ -44,7 +44,7 @@ public abstract class ServerConnections implements AutoCloseable {
   private final ServerDatabase database;
   private final HikariDataSource pool;
 
-  /** The connections of the long calls in progress. */
+  /** The connections of the long-running calls in progress. */
   private final Set<Connection> longCalls = ConcurrentHashMap.newKeySet();
 
   private volatile boolean interrupted;
@@ -57,7 +57,7 @@ public abstract class ServerConnections implements AutoCloseable {
       new AtomicLong(System.nanoTime() - RENEWAL_PAUSE.toNanos());
 
   /**
-   * Limits the number of concurrent long calls so that one connection always remains for requests.
+   * Limits the number of concurrent long-running calls so that one connection always remains for requests.
    */
   private final Semaphore longCallPermits;
 
@@ -133,7 +133,7 @@ public abstract class ServerConnections implements AutoCloseable {
     return true;
   }
 
-  /** Aborts the given long calls, including their statements on the server. */
+  /** Aborts the given long-running calls, including their statements on the server. */
   protected abstract void abort(Set<Connection> calls);
 
   /**
@@ -294,7 +294,7 @@ public abstract class ServerConnections implements AutoCloseable {
     longCallPermits.release();
   }
 
-  /** Aborts all long calls, including any that start later. */
+  /** Aborts all long-running calls, including any that start later. */
   final void interrupt() {
     interrupted = true;
     abort(longCalls);

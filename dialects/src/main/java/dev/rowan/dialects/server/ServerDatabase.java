@@ -59,7 +59,7 @@ public abstract class ServerDatabase {
   private int version;
 
   /**
-   * Whether the store claims to have a history, but some of the history tables don't belong to
+   * Whether the schema version indicates a history, but some of the history tables don't belong to
    * Rowan.
    */
   private volatile boolean historyRejected;

@@ -58,8 +58,7 @@ public abstract class ServerLog implements FailoverLog {
   private static final long TRIM_EVERY = 1024;
 
   /**
-   * The number of log positions that each periodic cleanup of notices covers. It exceeds the
-   * interval between cleanups, in case one was missed.
+   * The number of log positions that each periodic cleanup of notices covers. It exceeds {@link #TRIM_EVERY}, so that a cleanup also deletes the notices that a missed cleanup left behind.
    */
   private static final long NOTICES_TRIMMED = 8 * TRIM_EVERY;
 
@@ -435,7 +434,7 @@ public abstract class ServerLog implements FailoverLog {
   }
 
   /**
-   * Deletes the given rows, and the records of old batches.
+   * Deletes the given rows, and the heads and meta row tombstones of old batches.
    *
    * @param before builds the statements to run first, in the same transaction
    */

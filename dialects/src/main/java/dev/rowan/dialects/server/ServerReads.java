@@ -113,7 +113,7 @@ public abstract class ServerReads {
   }
 
   /**
-   * Reads a snapshot from the columns of {@link #HEAD}, which start at column {@code first} of the
+   * Reads a {@link Snapshot} from the columns of {@link #HEAD}, which start at column {@code first} of the
    * result.
    */
   protected static Snapshot snapshot(

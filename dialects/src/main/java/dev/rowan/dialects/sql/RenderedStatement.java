@@ -102,7 +102,7 @@ public enum RenderedStatement {
 
   /** Selects the highest row ID in the log. */
   NEWEST_ID,
-  /** Selects the last ID of the next page in the ID range (after, through], given the page size. */
+  /** Selects the highest ID among the first N rows in the ID range (after, through]. */
   LAST_OF_NEXT_IDS,
   /** Selects the rows in the ID range (after, through] that have small values. */
   SMALL_ROWS,
@@ -129,7 +129,7 @@ public enum RenderedStatement {
   EXCLUDED,
   /** Sets the prefixes that the history excludes. */
   EXCLUDE,
-  /** Restarts the history at the compact revision. */
+  /** Marks the history as complete only from the compact revision onwards. */
   RESTART_HISTORY,
 
   /** Selects the highest ID in kine's table. */
@@ -139,7 +139,7 @@ public enum RenderedStatement {
 
   /**
    * The maximum number of heads per query. An instance that lags by more batches can still read
-   * their changes, but can't replay them after a failover.
+   * their changes, but can't append those batches again if a failover loses them.
    */
   public static final int HEADS = 10_000;
 

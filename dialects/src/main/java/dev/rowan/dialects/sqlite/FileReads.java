@@ -6,7 +6,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads from this member's file, which may be replaced with a copy from another member during a
+ * Reads from a quorum member's file, which may be replaced with a copy from another member during a
  * read. Thread-safe.
  */
 public final class FileReads {

@@ -74,8 +74,7 @@ public final class KineFile {
   private final Runnable afterStep;
 
   /**
-   * A final check that the files should still be changed. It runs after other Rowan processes have
-   * been locked out.
+   * Confirms that the reason for changing the files still applies, since another Rowan process may have changed them first. It runs once the file locks are held.
    */
   public interface Check {
     boolean passes() throws LogException;
@@ -197,7 +196,7 @@ public final class KineFile {
   /**
    * Deletes the staging file and its companions, so that a store can be built there.
    *
-   * @return false if the check fails, in which case nothing was changed
+   * @return false if {@code check} fails, in which case nothing was changed
    */
   public boolean clearStaging(Check check) throws LogException {
     try (FileLock _ = FileLock.takeToReplace(target(named));
@@ -217,7 +216,7 @@ public final class KineFile {
    * Preserves kine's file under another name, and replaces it with the staging file.
    *
    * @param link whether the store must remain reachable under the staging file's name
-   * @return false if the check fails or kine has written in the meantime, in which case nothing was
+   * @return false if {@code check} fails or kine has written in the meantime, in which case nothing was
    *     moved
    * @throws LogException if another process has one of the files open, or a step fails. The data in
    *     both files remains intact

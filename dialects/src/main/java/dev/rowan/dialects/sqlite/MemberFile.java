@@ -155,7 +155,7 @@ public final class MemberFile implements AutoCloseable {
    * starts. The loaded data is durable after {@link #sync}.
    *
    * @param token the token of the resulting head, which must be the same on all members
-   * @param note the note to store with that head
+   * @param note the record of this member's Raft progress, to be stored with that head
    * @throws LogException.Conflict if the file isn't new and empty
    */
   public synchronized BulkLoad beginBulkLoad(long token, ByteString note) throws LogException {

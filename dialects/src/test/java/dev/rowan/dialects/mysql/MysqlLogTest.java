@@ -110,7 +110,7 @@ final class MysqlLogTest extends ServerLogContract {
     assertThat(ScannedLog.from(log).rows()).isEqualTo(rows);
   }
 
-  /** A key may be as large as an entire request (contract section W). */
+  /** A key may be as large as an entire request (C-9 in docs/dev/contract.md). */
   @Test
   void keyOfMaximumEtcdRequestSizeIsStored() throws LogException {
     byte[] key = new byte[3 << 19];

@@ -159,7 +159,7 @@ public interface ServerHistoryContract extends LogFixture {
     }
   }
 
-  /** Two instances may briefly both act as the leader. */
+  /** Two instances may briefly both consider themselves responsible for pruning. */
   @Test
   default void rowsMovedByTwoInstancesAreStoredOnlyOnce() throws Exception {
     List<LogRow> rows = new ArrayList<>();
