@@ -18,8 +18,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Runs Rowan's launcher script, as users do. Inside the repository, the script would start a second
- * build, so it runs in a separate directory that contains only the packaged server. All test JVMs
+ * Runs Rowan's launcher script, as users do. The script runs in a separate directory that contains only the packaged server, because inside the repository it would start another Maven build. All test JVMs
  * share that directory and its AOT class caches.
  */
 public final class Launcher {

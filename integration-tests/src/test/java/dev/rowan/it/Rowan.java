@@ -174,8 +174,7 @@ public final class Rowan {
   }
 
   /**
-   * Returns the flags for a server that doesn't share its local state with the servers of other
-   * tests.
+   * Returns a server's flags. Unless it uses SQLite, they include a {@code --state-dir} of its own, so that it shares no local files with the servers of other tests.
    */
   static List<String> arguments(Path directory, int port, String endpoint, String... flags) {
     List<String> arguments = arguments(port, endpoint, flags);

@@ -100,8 +100,7 @@ public interface RaftMember extends AutoCloseable {
   List<PeerProgress> progress();
 
   /**
-   * Makes this member step down as leader whenever {@code stalled} returns true. The supplier
-   * should return true while the member can't propose its clients' requests.
+   * Makes this member step down as leader whenever {@code stalled} returns true. The supplier should return true while the application is unable to turn client requests into proposals.
    */
   void stepDownWhile(BooleanSupplier stalled);
 

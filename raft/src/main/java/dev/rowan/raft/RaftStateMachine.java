@@ -33,8 +33,7 @@ public interface RaftStateMachine {
   LogPosition applied() throws IOException;
 
   /**
-   * Returns the index of the last stored configuration (see {@link #configured}), or -1 if it is
-   * unknown. This method is called after {@link #applied}, to detect outdated log files.
+   * Returns the log index of the last membership that was stored by {@link #configured}, or -1 if it is unknown. This method is called after {@link #applied}, to detect Raft files that are older than the state machine.
    */
   default long configuredIndex() {
     return -1;
@@ -53,7 +52,7 @@ public interface RaftStateMachine {
    * Validates a received snapshot before it is allowed to replace the log and the state. It is
    * called on another thread, concurrently with the applier.
    *
-   * @throws OtherStoreException if the snapshot isn't a continuation of this state
+   * @throws OtherStoreException if the snapshot comes from a different store than this member's
    */
   default void checkSuccessor(Path file) throws IOException {}
 

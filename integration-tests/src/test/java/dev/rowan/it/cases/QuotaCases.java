@@ -87,9 +87,7 @@ public final class QuotaCases {
   }
 
   /**
-   * Puts large values until one is rejected directly after a defragmentation, and disarms the
-   * alarm. Rowan may count a commit twice until it next measures the size, which a defragmentation
-   * does at once.
+   * Fills the rest of the quota with large values, and disarms the alarm. Each put follows a defragmentation, which makes Rowan measure the store's size again. Between measurements, Rowan may count a commit twice and reject a put that would fit.
    */
   private static void topUp(Side s) {
     for (int i = 0; i < PUTS_MAX; i++) {

@@ -40,8 +40,7 @@ final class KubeadmTakeoverIT {
   private static final int APISERVERS = 2;
 
   /**
-   * A range of loopback addresses reserved for this test. It is unique because it is derived from a
-   * unique port number.
+   * The prefix of this test's loopback addresses. It is derived from a port number that no other test gets, so concurrent tests use different addresses.
    */
   private final String network = network(Ports.free());
 

@@ -113,7 +113,7 @@ final class ManifestsIT {
   }
 
   /**
-   * Writes a key, and returns whether the history dates that write after the given time. The
+   * Writes a key, and returns whether the history's timestamp for that write is later than the given time. The
    * history stores only one timestamp per second.
    */
   private static boolean isAfter(Instant pointInTime, Server server, Client client) {

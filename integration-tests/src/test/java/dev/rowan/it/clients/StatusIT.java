@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs {@code rowan status} against healthy and sick servers in each mode. */
+/** Runs {@code rowan status} against healthy and unhealthy servers in each deployment mode. */
 @Suite.Clients
 final class StatusIT {
   @TempDir Path directory;

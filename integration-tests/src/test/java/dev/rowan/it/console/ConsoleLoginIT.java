@@ -24,8 +24,7 @@ class ConsoleLoginIT {
   private static final String PASSWORD = "open sesame";
 
   /**
-   * Adds root and alice, and enables authentication. Alice may read the keys under /config/public/,
-   * but not all keys of any one resource type.
+   * Adds root and alice, and enables authentication. Alice may read only the keys under /config/public/, which are just part of the prefix /config/.
    */
   private static void addUsers(Client client) {
     var auth = AuthGrpc.newBlockingStub(client.channel());

@@ -233,7 +233,7 @@ class ConsoleObjectIT extends OpenConsole {
   }
 
   /**
-   * The test's number is too large for JavaScript to represent exactly, so the console must keep it
+   * The id in this value is too large for JavaScript to represent exactly, so the console must keep it
    * as text.
    */
   @Test

@@ -92,8 +92,7 @@ class DeletedNamespaceIT {
   }
 
   /**
-   * Creates a namespace, deletes it and compacts the store. Returns the last revision at which the
-   * namespace was complete.
+   * Creates a namespace, deletes it and compacts the store. Returns the last revision before any of the namespace's objects were deleted.
    */
   private static long deleteShopAndCompact(Client client) {
     SampleObjects shop = new SampleObjects(client);

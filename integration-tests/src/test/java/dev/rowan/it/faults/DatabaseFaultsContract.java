@@ -38,8 +38,7 @@ abstract class DatabaseFaultsContract {
   private static final LeaseGrantRequest TTL = LeaseGrantRequest.newBuilder().setTTL(9).build();
 
   /**
-   * The request for a lease that times the database outage: the test ends the outage when this
-   * lease expires. It outlasts {@link #TTL} and is granted by a separate, healthy store.
+   * The request for a lease that serves as a timer: the test ends the database outage when this lease expires. A separate, healthy store grants it, and its TTL is longer than {@link #TTL}.
    */
   private static final LeaseGrantRequest WITNESS_TTL =
       LeaseGrantRequest.newBuilder().setTTL(11).build();

@@ -16,7 +16,7 @@ final class Instances {
   private Instances() {}
 
   /**
-   * Starts the instances on a newly started database server. Closing the returned subject also
+   * Starts the instances on a newly started database server. Closing the returned {@link Subject} also
    * stops the database server.
    */
   static Subject over(DatabaseServer database) {

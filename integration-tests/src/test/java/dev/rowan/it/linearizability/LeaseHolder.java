@@ -29,7 +29,7 @@ final class LeaseHolder implements AutoCloseable {
   private static final Duration CALL_MAX = Duration.ofSeconds(2);
 
   /**
-   * The timeout for a lease to expire. It allows for many leader changes, each of which resets the
+   * How long to wait for a lease to expire. It allows for many leader changes, each of which resets the
    * TTL.
    */
   private static final Duration EXPIRY_MAX = Duration.ofSeconds(90);
@@ -53,7 +53,7 @@ final class LeaseHolder implements AutoCloseable {
    * Creates a client that doesn't hold a lease yet.
    *
    * @param firstId the id of the first lease; later leases get consecutive ids
-   * @param expiryClock the nanosecond clock for the timeout on lease expiry
+   * @param expiryClock the clock, in nanoseconds, against which {@link #EXPIRY_MAX} is measured
    */
   LeaseHolder(
       List<Instance> instances, SplittableRandom random, long firstId, LongSupplier expiryClock) {

@@ -108,8 +108,7 @@ final class Quorum implements AutoCloseable {
   }
 
   /**
-   * Returns a test subject that consists of the members and the given faults. Closing the subject
-   * closes this quorum.
+   * Returns a {@link Subject} that consists of the members and the given faults. Closing it closes this quorum.
    */
   Subject subject(List<Fault> faults) {
     return new Subject(instances, faults, this::close);

@@ -40,12 +40,12 @@ final class RandomRun {
   private static final Duration OVERTIME_MAX = Duration.ofMinutes(5);
 
   /**
-   * The minimum number of responses per second of nominal run time. On a slow machine, the run is
+   * The number of responses that a run needs for each second of its requested duration. On a slow machine, the run is
    * extended until it has enough responses.
    */
   private static final int RESPONSES_PER_SECOND_MIN = 5;
 
-  /** The maximum number of revisions that a compaction retains. */
+  /** The maximum number of recent revisions that a random compaction leaves uncompacted. */
   private static final int KEPT_REVISIONS_MAX = 3000;
 
   private static final WatchCreateRequest EVERYTHING =

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * log       5: a=1    6: a=2 b=2    7: b deleted
- * watcher   created at 4   | 5: a=1 | 6: a=2 b=2 | progress 6 |     complete to 6, 7 may follow
- *           created at 4   | 5: a=1 | 6: a=2 |                      6 is torn
+ * watcher   created at 4   | 5: a=1 | 6: a=2 b=2 | progress 6 |     correct; 7 may still follow
+ *           created at 4   | 5: a=1 | 6: a=2 |                      6 is incomplete
  *           created at 4   | 5: a=1 | progress 6 |                  6 is lost
  *           created at 4   | 6: a=2 b=2 |                           5 is lost
  * </pre>

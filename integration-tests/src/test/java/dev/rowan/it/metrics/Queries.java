@@ -113,7 +113,7 @@ final class Queries {
   }
 
   /**
-   * Returns whether the metric is exported only under special conditions. {@link MetricsIT} checks
+   * Returns whether the metric is exported only by a mirror, for a key owner's quota, or for a TLS certificate. {@link MetricsIT} checks
    * such metrics on a separate server.
    */
   static boolean isConditional(String text) {

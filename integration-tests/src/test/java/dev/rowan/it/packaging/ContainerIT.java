@@ -19,8 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Runs the image under Podman and runc, with a read-only root, a memory limit and no network. The
- * test's output is the transcript.
+ * Runs the image under Podman and runc, with a read-only root, a memory limit and no network. The test prints the commands that it runs, with their output.
  */
 @Suite.Packages
 final class ContainerIT {
@@ -85,7 +84,7 @@ final class ContainerIT {
         "--cap-drop=all",
         "--network=none",
         "--log-driver=k8s-file",
-        // Podman's default limits are higher than a build machine may allow.
+        // Podman's default ulimits may exceed what the build machine allows.
         "--ulimit=nofile=4096",
         "--ulimit=nproc=4096",
         "--volume=" + volume + ":/var/lib/rowan:U",
@@ -100,7 +99,7 @@ final class ContainerIT {
         "exec", NAME, "sh", "-c", "etcdctl --command-timeout=30s --dial-timeout=30s " + command);
   }
 
-  /** The second user stands for one that OpenShift assigns, which the image doesn't know. */
+  /** The second case uses an arbitrary user ID that isn't defined in the image, as OpenShift does. */
   @ParameterizedTest
   @CsvSource({"256m, 65532, small", "1g, 1000680000, default"})
   void dataSurvivesReplacementOfContainer(String memory, String user, String profile) {

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * Follows the manual on a Debian system with a real systemd. The test's output is the transcript.
+ * Runs the manual's commands on a Debian system with a real systemd, and prints each command with its output.
  */
 @Suite.Packages
 final class SystemdIT {
@@ -85,7 +85,7 @@ final class SystemdIT {
   private static void backUp(SystemdMachine machine) throws IOException {
     machine.run(
         "openssl rand -base64 32 >backup.key; echo ETCD_BACKUP_URL=file:///var/lib/rowan-backup/archive >>/etc/rowan/rowan.env");
-    // The drop-in says to uncomment these lines for a backup in a directory.
+    // Uncomment the settings in the systemd drop-in, as its instructions require for backing up to a directory.
     machine.run(
         commands("backup.md", "systemd and Helm")
             .replace(
@@ -98,7 +98,7 @@ final class SystemdIT {
     assertThat(machine.run("rowan status")).contains("No problems found.");
   }
 
-  /** Installs a newer version, which differs from the installed one only in its number. */
+  /** Upgrades to a copy of the installed package that has a higher version number. */
   private static void upgrade(SystemdMachine machine) {
     String pid = machine.run("systemctl show --value -p MainPID rowan");
     machine.run(
@@ -113,7 +113,7 @@ final class SystemdIT {
     assertThat(machine.run(GET)).isEqualTo("hello\n");
   }
 
-  /** Loses the data directory, and restores it from the archive. */
+  /** Moves the data directory aside, and restores the store from the backup archive. */
   private static void restore(SystemdMachine machine) throws IOException {
     machine.run(
         commands("install.md", "Importing data")
@@ -131,7 +131,7 @@ final class SystemdIT {
   @Test
   void serviceDoesNotStartWithoutItsDisk() throws IOException {
     try (SystemdMachine machine = new SystemdMachine(Packages.debian())) {
-      // A bind mount stands in for the disk, which is present as long as /root/present exists.
+      // A bind mount simulates the disk. It can be mounted only while the file /root/present exists.
       machine.run(
           """
           mkdir /disk; touch present

@@ -97,8 +97,7 @@ final class TakeoverIT {
   }
 
   /**
-   * Two instances mirror the same source. One commits a large deletion and later writes while the
-   * other is still verifying that deletion.
+   * Two instances mirror the same source. While one of them is still verifying a large deletion, the other commits that deletion and the writes that follow it.
    */
   @Test
   void mirrorInstancesKeepServingAfterLargeDeleteUnderLoad() {

@@ -228,8 +228,7 @@ abstract class TlsTableContract {
   }
 
   /**
-   * Starts a member whose host name contains underscores. Its flags spell that name in two
-   * different ways.
+   * Starts a member whose host names contain underscores. Its advertised peer URL and its entry in --initial-cluster use different names for the same host.
    */
   private ServerProcess start(String others, String... flags) throws IOException {
     Files.createDirectories(directory.resolve("data"));

@@ -12,7 +12,7 @@ import java.nio.ByteBuffer;
  * take effect, even if a copy still reaches the log. The proposal can then safely be retried.
  *
  * @param session a random number that is chosen when a member is opened
- * @param sequence the ascending number of the proposal within its session
+ * @param sequence the proposal's sequence number, which increases within a session
  * @param term the term in which the proposal must be appended
  */
 public record EntryHeader(long session, long sequence, long term) {
