@@ -43,7 +43,7 @@ class BadDayTest {
   }
 
   /**
-   * The leader's log still works, so proposals are committed, but the leader can't respond to them.
+   * The leader's log still works, so proposals are committed, but its state machine doesn't apply them, so it can't report their outcome.
    */
   @Test
   void leaderWhoseStateMachineStallsStepsDown() throws Exception {

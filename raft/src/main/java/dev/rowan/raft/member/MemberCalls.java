@@ -68,8 +68,7 @@ final class MemberCalls implements AutoCloseable {
                 atMost,
                 MemberCalls::bytes)
             .whenComplete((body, thrown) -> {
-              // Release the request's share of the limit before delivering the reply, so that the
-              // caller's next call isn't rejected.
+              // Stop counting the request as in flight before delivering the reply. Otherwise the caller's next call could exceed the limits and be rejected.
               release(request);
               if (thrown == null) {
                 reply.complete(body);

@@ -118,8 +118,7 @@ final class MemberChanges {
     Members now = leadership.members();
     Members next;
     try {
-      // Toggle the priority when a member moves, because Ratis ignores a change to the address
-      // alone.
+      // When a member's address changes, toggle the Ratis election priority too, because Ratis ignores a change to the address alone.
       int priority = change.kind() == Kind.MOVE ? 1 - now.priority() : now.priority();
       next = new Members(now.index(), peersAfter(now.peers(), change), now.peers(), priority);
     } catch (PeerError e) {

@@ -62,8 +62,7 @@ final class MemberService implements PeerService {
   @Override
   public @Nullable CompletableFuture<Payload> call(
       byte kind, long from, ByteBuf body, Rejection rejection) throws IOException {
-    // MEMBER calls skip the admission check, because members running older versions need them to
-    // learn of their removal.
+    // Accept MEMBER calls even from removed members, because older versions use that call to find out that they have been removed.
     if (kind != Frame.DISCOVER && kind != Frame.MEMBER) {
       admission.check(from);
     }

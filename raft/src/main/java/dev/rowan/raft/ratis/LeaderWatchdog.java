@@ -115,9 +115,7 @@ final class LeaderWatchdog {
 
   /**
    * Returns whether this member has been unable to propose requests for longer than an election
-   * timeout. That grace period gives the application time to notice a new leader. Time counts only
-   * while a majority of the other members is up to date, because they then aren't the cause and can
-   * elect a leader.
+   * timeout. That grace period gives the application time to notice a new leader. The time counts only while the other members that are up to date form a majority, because they then aren't causing the delay and can elect a new leader.
    */
   private boolean isProposerStuck(boolean stalls, Members members, Map<Long, Long> responsive) {
     long now = System.nanoTime();

@@ -6,12 +6,12 @@ import java.io.IOException;
 import java.util.function.LongUnaryOperator;
 
 /**
- * Decides when the state is persisted, and makes Ratis delete the entries that are no longer
+ * Decides when the state machine is persisted, and makes Ratis delete the entries that are no longer
  * needed.
  */
 final class LogRetention {
   /**
-   * The state is persisted each time this many log files have been filled. The same number of files
+   * The state machine is persisted each time this many log files have been filled. The same number of files
    * is retained for lagging members. This limits the log to about 1 GiB, regardless of the size of
    * its entries.
    */
@@ -41,12 +41,12 @@ final class LogRetention {
     return FILES_MAX * limits.segmentBytes();
   }
 
-  /** Returns whether the state should be persisted after this many entries and bytes. */
+  /** Returns whether the state machine should be persisted after this many entries and bytes. */
   boolean isDue(long entries, long bytes) {
     return entries >= limits.snapshotEntries() || bytes >= bytesMax();
   }
 
-  /** Deletes old log files whose entries are all covered by the persisted state. */
+  /** Deletes old log files whose entries are all covered by the persisted state machine. */
   void deleteThrough(long persisted) throws IOException {
     long old = Math.max(persisted - limits.catchUpEntries(), files.beforeNewest(bytesMax()));
     var _ = leadership.log().purge(deletable.applyAsLong(Math.min(persisted, old)));

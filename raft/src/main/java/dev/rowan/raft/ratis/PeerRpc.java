@@ -212,7 +212,7 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
   }
 
   /**
-   * Returns a placeholder, because Ratis uses this address only to describe a member that isn't in
+   * Returns a dummy address, because Ratis uses this address only to describe a member that isn't in
    * the membership yet.
    */
   @Override

@@ -42,8 +42,7 @@ final class RatisStateMachine extends BaseStateMachine {
   private final Ratis.Events events;
 
   /**
-   * The membership entries by index, back to the one in effect at the oldest position that a
-   * snapshot can have.
+   * The membership entries, keyed by log index, from the one that was in effect at startup onwards. Older entries are kept so that {@link #membersAt} can find the membership at a snapshot's position.
    */
   private final NavigableMap<Long, LogEntryProto> members = new ConcurrentSkipListMap<>();
 

@@ -39,7 +39,7 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
   private final Shared shared;
   private final EventExecutor applicationExecutor;
 
-  /** The peer's id on a call-back connection, or 0 on an accepted connection. */
+  /** The id of the expected caller if this member opened the connection as a reverse connection, or 0 if it accepted the connection. */
   private final long expected;
 
   /** The caller's id, or 0 until the caller has identified itself. */

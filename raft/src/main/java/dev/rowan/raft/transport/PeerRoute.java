@@ -17,8 +17,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>If an address fails, the next one is dialled immediately, until all have been tried.
  *   <li>If the addresses change, a working connection stays in use until a new address responds,
  *       because the member may not move until it restarts.
- *   <li>If the member can't be dialled but has a connection to this member, it is asked to call
- *       back. The connection that it then opens is used like a dialled one.
+ *   <li>If the member can't be dialled but has a connection to this member, it is asked to open a reverse connection, which is then used like a dialled one.
  * </ul>
  */
 final class PeerRoute {
@@ -36,7 +35,7 @@ final class PeerRoute {
     LARGE
   }
 
-  /** Holds the connection of one lane. Modified only under the route's lock. */
+  /** Holds the connection for one {@link Lane}. Modified only under the route's lock. */
   private static final class Slot {
     volatile @Nullable PeerLink link;
 
@@ -183,7 +182,7 @@ final class PeerRoute {
   }
 
   /**
-   * Switches the slot to a new connection. A working old connection stays open for a while, so that
+   * Replaces a lane's connection. A working old connection stays open for a while, so that
    * its pending calls still receive their replies.
    */
   private void use(Slot slot, PeerLink link) {

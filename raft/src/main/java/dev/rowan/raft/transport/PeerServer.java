@@ -25,8 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Accepts connections from other members, and opens call-back connections for members that can't
- * dial this one. Thread-safe.
+ * Accepts connections from other members, and opens reverse connections to members that can't dial this one, so that they can still call it. Thread-safe.
  */
 public final class PeerServer implements AutoCloseable {
   private final RaftConfig config;
@@ -35,7 +34,7 @@ public final class PeerServer implements AutoCloseable {
   private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
   private final List<Channel> listening = new ArrayList<>();
 
-  /** The call-back connections that are being opened. Used by the Raft thread. */
+  /** The reverse connections that are being opened. Used by the Raft thread. */
   private final Set<CallBack> callingBack = new HashSet<>();
 
   private volatile PeerService service = rejecting("the member is starting");

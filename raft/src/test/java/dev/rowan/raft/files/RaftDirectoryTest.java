@@ -361,8 +361,7 @@ class RaftDirectoryTest {
   }
 
   /**
-   * Returns a stopped member that has one log file for each startup, and whose state machine has
-   * applied all entries.
+   * Returns a stopped single-member cluster that was restarted several times, and so has several log files. Its state machine has applied all entries.
    */
   private Cluster restarted() throws Exception {
     Cluster cluster = stoppedClusterWithEntries();

@@ -36,7 +36,7 @@ class FrameFuzzTest extends FuzzContract {
     bodiesAreReadOrRejected(input);
   }
 
-  /** A frame's kind, call number and body. */
+  /** A frame's kind, call id and body. */
   private record Sent(byte kind, long call, ByteString body) {
     static Sent read(ByteBuf frame) {
       return new Sent(frame.readByte(), frame.readLong(), ByteString.copyFrom(frame.nioBuffer()));

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Adds the {@link Credentials} of a call to its context, and rejects calls that violate their
  * {@link CallRule}. Every server of etcd's services must use this interceptor, whether it listens
  * on a port or runs in-process. Thread-safe. While auth is disabled, most calls cost only one field
- * read, and the rest cost a metadata lookup.
+ * read, and the rest also need a lookup in their gRPC headers.
  *
  * <p>With a shared log, this instance may see the writes of other instances half a second late. It
  * therefore catches up before rejecting a call. It also catches up before allowing a call, unless

@@ -14,9 +14,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restricts a loopback site to a single browser, because every user of the host can reach the port.
+ * Restricts an HTTP server on the loopback interface to a single browser, because every user of the host can reach the port.
  * The browser exchanges a one-time token for a cookie. Browsers send a host's cookies to all of its
- * ports, so the site and its cookie are also scoped to a random path that other local servers don't
+ * ports, so the pages and the cookie are also scoped to a random path that other local servers don't
  * know. Thread-safe.
  */
 final class BrowserSession {
@@ -35,12 +35,12 @@ final class BrowserSession {
     return HexFormat.of().formatHex(bytes);
   }
 
-  /** Returns the path and query string that a browser must open to gain access to the site. */
+  /** Returns the path and query string that a browser must open to obtain the session cookie. */
   String loginPath() {
     return "/?" + TOKEN + "=" + token;
   }
 
-  /** Returns the request's path relative to the site, or null if the request is not authorized. */
+  /** Returns the request's path without the random prefix, or null if the request is not authorized. */
   @Nullable String admit(String path, HttpHeaders headers) {
     boolean known =
         headers.getAll(HttpHeaderNames.COOKIE).stream()

@@ -37,12 +37,12 @@ public final class HttpPipeline implements HttpHandlers {
 
   private volatile Site site;
 
-  /** Creates a pipeline that serves a site until {@link #serve} replaces it. */
+  /** Creates a pipeline that serves the given {@link Site} until {@link #serve} replaces it. */
   public HttpPipeline(Site site) {
     this.site = site;
   }
 
-  /** Replaces the site. The change takes effect with the next request on each connection. */
+  /** Replaces the {@link Site} that is served. The change takes effect with the next request on each connection. */
   public void serve(Site next) {
     site = next;
   }

@@ -63,8 +63,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
 
     /**
-     * A mirror relays each client stream's renewals to its source over separate streams. This
-     * context identifies the client stream.
+     * Identifies this client's stream. A mirror needs it because renewals from different client streams are relayed to the source over separate streams.
      */
     private final Context.CancellableContext session = Context.current().withCancellation();
 

@@ -28,7 +28,7 @@ record NumberedHeartbeats(Bucket bucket) {
   }
 
   /**
-   * Returns the name of the latest heartbeat from the writer of the given generation number, or
+   * Returns the name of the latest heartbeat from the writer that claimed the given generation number, or
    * null if there is none.
    */
   @Nullable String newest(long claim) throws BucketException {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Bucket extends AutoCloseable {
   /**
-   * Creates the storage location if Rowan is responsible for creating it, as it is for a directory.
+   * Creates the directory if the bucket is stored in one. An S3 bucket must already exist.
    */
   default void prepare() throws BucketException {}
 

@@ -105,7 +105,7 @@ final class Archiver {
   private boolean waitLogged;
 
   /**
-   * Whether the next retention pass is a recheck after a deletion. Only accessed by
+   * Whether {@link #expire} has just deleted a generation, and is due to run once more to check the remaining ones. Only accessed by
    * maintainGenerations.
    */
   private boolean rechecking;
@@ -223,8 +223,7 @@ final class Archiver {
   }
 
   /**
-   * Checks the current generation between two segments. This is needed if the backup interval is
-   * longer than the check period.
+   * Checks, between two segment uploads, that a restore would still use the current generation. This is needed if the backup interval is longer than {@link #FENCE_PERIOD}.
    */
   @SuppressWarnings("GuardedBy") // The lambda runs before this method returns.
   synchronized void checkGeneration() {
@@ -504,7 +503,7 @@ final class Archiver {
   /**
    * Deletes the expired generations and audits the remaining ones.
    *
-   * @param own a generation number, as for {@link GenerationExpiry}
+   * @param own the generation number below which unfinished generations count as abandoned
    */
   private void expire(long own) {
     retention.after(FENCE_PERIOD);
@@ -529,7 +528,7 @@ final class Archiver {
                   spared(passed),
                   heartbeat.runningMillis() - shared.config().retention().toMillis());
               drills.deleteOld(archive.bucket(), expiry.kept());
-              // If the bucket failed, the audit has no result, so it is retried sooner.
+              // If a bucket request failed, the audit is incomplete, so retry it in a minute instead of an hour.
               Duration pause = audit instanceof BucketException ? FENCE_PERIOD : RETENTION_PERIOD;
               // After a deletion, check the remaining generations again, but only once. MinIO keeps
               // listing deleted directories in a versioned bucket, so every pass would otherwise

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * restarts, so that a drill that crashes the process isn't repeated at every startup. A clock jump
  * can only make drills run earlier.
  *
- * @param marks the recorded marks, oldest first
+ * @param marks the records of each drill's start and outcome, oldest first
  */
 record Drills(List<Mark> marks, Instant now) {
 
@@ -51,7 +51,7 @@ record Drills(List<Mark> marks, Instant now) {
   }
 
   /**
-   * Records the start or an outcome of a drill. All marks of the same drill have the same
+   * Records the start or an outcome of a drill. All records of the same drill have the same
    * timestamp.
    */
   record Mark(Instant time, String generation, Kind kind) {

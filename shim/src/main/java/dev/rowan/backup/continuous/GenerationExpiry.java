@@ -42,8 +42,7 @@ final class GenerationExpiry {
   /**
    * Reads the archive's claims and generations.
    *
-   * @param inProgressFrom a generation number. Unfinished generations with lower numbers have been
-   *     abandoned
+   * @param inProgressFrom the generation number below which unfinished generations count as abandoned
    */
   GenerationExpiry(Archive archive, long inProgressFrom) throws BucketException {
     this.archive = archive;
@@ -76,7 +75,7 @@ final class GenerationExpiry {
    * deleted.
    *
    * @param spared the names of generations that must be retained
-   * @param fromMillis the oldest running time that must remain restorable
+   * @param fromMillis the start of the retention period, measured in the total uptime of the archive's writers
    */
   void deleteExpired(Set<String> spared, long fromMillis) throws BucketException {
     List<Generation> ready = kept.stream().filter(each -> each.ready() != null).toList();

@@ -61,7 +61,7 @@ final class GenerationWriter {
   private @Nullable Spooled spooled;
 
   /**
-   * The highest revision that the archive marks as a lease expiration rather than a client write.
+   * The latest revision for which the archive records that the restored store has had only lease expirations, and no client writes.
    */
   private long markedRevision;
 

@@ -25,11 +25,11 @@ final class Heartbeat {
   private long beats;
 
   /**
-   * The last generation number that this process claimed. The next field records whether each
-   * heartbeat needs a unique object name.
+   * The last generation number that this process claimed.
    */
   private long claim;
 
+  /** Whether each heartbeat needs a unique object name. */
   private boolean numbered;
 
   /**

@@ -11,7 +11,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.function.BooleanSupplier;
 
 /**
- * The role of this process in its store.
+ * The facts about this process that determine whether it may become the archive's writer.
  *
  * @param shared whether other instances or members also serve the store
  * @param fileId identifies the file of an unshared store until the host reboots; otherwise 0. Only

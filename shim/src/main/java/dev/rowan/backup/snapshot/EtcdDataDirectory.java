@@ -119,7 +119,7 @@ public final class EtcdDataDirectory {
 
   /**
    * Returns the latest revision with a change of the given kind, or 0. Opens a separate reader,
-   * because a reader visits each page only once.
+   * because a {@link BoltReader} visits each page of the file only once.
    */
   private static long lastRevision(Path directory, Predicate<ByteString> kind) throws IOException {
     try (BoltReader reader = open(directory)) {

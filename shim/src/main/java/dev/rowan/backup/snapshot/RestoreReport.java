@@ -11,9 +11,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param target the endpoint, without passwords
  * @param rows the number of key changes
- * @param meta the number of entries in each bucket
- * @param hash the HashKV of the keys at the latest revision; null if it wasn't requested, or if the
- *     source's hash covers rows that were skipped
+ * @param meta the number of meta rows of each kind, such as leases or users
+ * @param hash the HashKV of the keys at the latest revision; null if it wasn't requested, or if rows were skipped, so that it wouldn't match the source's hash
  * @param oversized up to 1,000 keys that are too large for a request
  */
 public record RestoreReport(

@@ -9,7 +9,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The settings of a snapshot that a restore needs.
+ * The metadata that a restore needs from a snapshot file.
  *
  * @param compactRevision the compact revision, or -1 if the store was never compacted
  */
@@ -17,7 +17,7 @@ record SnapshotHeader(long compactRevision) {
   private static final Pattern VERSION = Pattern.compile("(\\d{1,6})\\.(\\d{1,6})\\..*");
 
   /**
-   * Reads the settings, and checks that the file can be restored.
+   * Reads the metadata, and checks that the file can be restored.
    *
    * @throws CommandException if the file was written by another program or by a newer version of
    *     etcd

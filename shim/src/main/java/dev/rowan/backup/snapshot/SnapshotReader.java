@@ -13,7 +13,7 @@ public final class SnapshotReader {
   private final long compactRevision;
 
   /**
-   * Reads the file's settings. The caller remains responsible for closing the file.
+   * Reads the file's {@link SnapshotHeader}. The caller remains responsible for closing the file.
    *
    * @param bytes the size without the checksum
    */
