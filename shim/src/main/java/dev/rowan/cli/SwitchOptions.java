@@ -24,7 +24,7 @@ final class SwitchOptions {
       """;
 
   /**
-   * The default time for which the source is watched for clients that bypass the mirror. It covers
+   * How long a switch watches the source by default, to detect clients that bypass the mirror. This covers
    * three lease renewals, because kube-apiserver renews its lease every ten seconds.
    */
   private static final Duration OBSERVE = Duration.ofSeconds(30);

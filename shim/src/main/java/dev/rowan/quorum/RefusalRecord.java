@@ -25,7 +25,7 @@ public record RefusalRecord(Path file) {
     return new RefusalRecord(config.directory().toAbsolutePath().resolveSibling(NAME));
   }
 
-  /** Returns the peer URL of the member that refused this one, or null if none has. */
+  /** Returns the recorded peer URL, or null if no cluster has refused this member. */
   @Nullable String read() throws StartException {
     try {
       return Files.readString(file).strip();
@@ -36,7 +36,7 @@ public record RefusalRecord(Path file) {
     }
   }
 
-  /** Durably records a refusal, and returns its error. */
+  /** Durably records that the cluster of the given member has refused this member, and returns the exception to throw. */
   StartException write(QuorumConfig.Member by, StartException refusal) {
     Path directory = Objects.requireNonNull(file.getParent());
     try {

@@ -134,8 +134,7 @@ public final class ChangeSummary {
   }
 
   /**
-   * Moves the status into a separate tree. Neither tree is left empty, because the comparison would
-   * treat an empty tree as a single value.
+   * Removes the object's status field, and returns it in a separate JSON object. Neither object is left empty, because the comparison would treat an empty object as a single value.
    */
   private static JsonObject extractStatus(JsonObject tree) {
     JsonObject taken = new JsonObject();

@@ -6,7 +6,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognizes objects that Kubernetes generates, and objects that are only records or requests.
+ * Recognizes objects that Kubernetes generates, and objects that only record events or status, or request a one-time action.
  * Reapplying such an object would be useless, be rejected, or cause harm.
  */
 final class GeneratedObjects {

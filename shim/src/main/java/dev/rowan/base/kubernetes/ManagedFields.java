@@ -34,7 +34,7 @@ record ManagedFields(List<Entry> entries) {
 
   private static final int MANAGED_FIELDS = 17;
 
-  /** The number of fields in an entry. */
+  /** The number of fields in one managedFields entry. */
   private static final int ENTRY_FIELDS = 7;
 
   /**

@@ -146,8 +146,7 @@ final class ManifestPrinter {
       JsonObject tree = object.decode();
       boolean hidden = !showSecrets && object.isSecret();
       if (hidden) {
-        // Hide annotations that contain the Secret's values before the edit. If the edit removed a
-        // token first, its copy in an annotation would go unnoticed.
+        // Hide the annotations first, because they are recognized by comparing them with the Secret's values. The edit may remove a token, and its copy in an annotation would then stay visible.
         SecretValues.hideCopies(tree);
       }
       ManifestEntry.Builder entry = Manifest.entry(object).setFate(fate);

@@ -44,7 +44,7 @@ public final class Manifests {
   private final List<Document> documents = new ArrayList<>();
   private final Set<Manifest> omitted = new LinkedHashSet<>();
 
-  /** The existing objects whose missing dependents will be recreated by a controller. */
+  /** The objects that exist in the target cluster, and whose controllers will therefore recreate their missing dependents. */
   private final Owners controllers = new Owners();
 
   /** The UIDs of the objects that the manifests restore. */
@@ -186,7 +186,7 @@ public final class Manifests {
   }
 
   /**
-   * Announces an object that will be restored, without keeping it in memory. The caller adds the
+   * Records that an object will be restored, without keeping the object in memory. The caller adds the
    * object later, once all other objects are known. If {@link #isControlled} returns true at that
    * point, the object's value isn't needed.
    */

@@ -62,8 +62,7 @@ public final class UndecodableValues {
     if (!text.contains("Secret") && !text.startsWith("azhz")) {
       return false;
     }
-    // A data field is required too, because a mere reference to a Secret also has its kind and
-    // version.
+    // Require a data field too, because an object that only refers to a Secret also contains the Secret's kind and apiVersion.
     return IN_PROTOBUF.matcher(text).find()
         || (KIND.matcher(text).find()
             && VERSION.matcher(text).find()

@@ -170,7 +170,7 @@ final class KeySearch {
    * Creates the error for a search that found nothing.
    *
    * @param understood the message to use if the name appears to be correct
-   * @param doubtful the message that precedes a hint, if the name may be wrong
+   * @param doubtful the message to use if the name may be wrong; a hint is appended to it
    */
   CommandException notFoundError(String understood, String doubtful) throws CommandException {
     String hint = isKnown() ? "" : hint();

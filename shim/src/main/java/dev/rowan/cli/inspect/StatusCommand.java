@@ -72,7 +72,7 @@ public final class StatusCommand {
         member.getClientUrlsList().stream()
             .filter(MirrorConfig::isUrl)
             .map(URI::create)
-            // The password must not travel in plain text if the user has chosen TLS.
+            // Use only URLs with the scheme that the user chose, so that a password meant for TLS is never sent in plain text.
             .filter(url -> url.getScheme().equals(like.endpoint().getScheme()))
             .findFirst()
             .ifPresentOrElse(

@@ -22,8 +22,7 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Formats the report of {@code rowan status} as one screen: the facts of the first server, and then
- * all problems.
+ * Formats the report of {@code rowan status} to fit on one screen: the status of the first server, followed by the problems of all servers.
  */
 final class StatusText {
   private final StringBuilder text = new StringBuilder();
@@ -183,7 +182,7 @@ final class StatusText {
 
   private void problems(StatusReport report) {
     if (report.getHealthy()) {
-      // The leader comes first if it was asked.
+      // If the leader responded, it is the first server in the report. Only the leader knows the backup's progress.
       ServerStatus first = report.getServers(0);
       boolean backupUnknown = first.hasBackup() && !first.getBackup().getWriter();
       text.append(
@@ -205,7 +204,7 @@ final class StatusText {
     }
   }
 
-  /** Aligns rows of three cells. */
+  /** Formats the rows as a table with three aligned columns. */
   private static List<String> columns(List<List<String>> rows) {
     int first = rows.stream().mapToInt(row -> row.get(0).length()).max().orElse(0);
     int second = rows.stream().mapToInt(row -> row.get(1).length()).max().orElse(0);

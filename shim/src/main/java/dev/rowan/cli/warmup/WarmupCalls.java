@@ -37,7 +37,7 @@ import java.util.concurrent.TimeUnit;
  * Exercises calls that are infrequent but should still be fast: logins, leases and HTTP endpoints.
  */
 final class WarmupCalls {
-  /** The HTTP endpoints are requested once in this many rounds of calls. */
+  /** The interval between requests to the HTTP endpoints, in rounds of calls. */
   private static final int PAGE_ROUNDS = 5;
 
   /** The number of logins, which is small because bcrypt is slow. */

@@ -38,8 +38,7 @@ public final class EventCopier implements AutoCloseable {
   private static final int STALL_TIMEOUTS_MAX = 10;
 
   /**
-   * An append gets one additional request timeout for every this many events. Even an overloaded
-   * machine stores events faster than that.
+   * The number of events that can be stored within one request timeout, even on an overloaded machine. The timeout for a larger append is extended in proportion.
    */
   private static final int EVENTS_PER_TIMEOUT = 5_000;
 
@@ -70,8 +69,7 @@ public final class EventCopier implements AutoCloseable {
   private boolean fragments;
 
   /**
-   * The number of consecutive watches that were abandoned as stalled. Each watch gets twice as much
-   * time as the previous one.
+   * The number of consecutive watches that were abandoned as stalled. Each one doubles the time after which the next watch is considered stalled.
    */
   private int stalledWatches;
 

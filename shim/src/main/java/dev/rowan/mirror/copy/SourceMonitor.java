@@ -159,8 +159,7 @@ public final class SourceMonitor {
 
   /**
    * Lifts the fences of abandoned switches from the source. The log records these switches as
-   * abandoned, so they can never complete. Each fence is an alarm with its own member ID, so a
-   * delayed request never lifts a newer fence.
+   * abandoned, so they can never complete. Each fence is a CORRUPT alarm with a unique value in its member ID field, so a delayed request to lift one fence never lifts a newer one.
    *
    * @return the alarms that this store didn't raise
    */

@@ -25,8 +25,7 @@ final class RenewalConnections implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RenewalConnections.class);
 
   /**
-   * The maximum number of streams per connection. This is the lowest limit that HTTP/2 recommends,
-   * minus one stream for {@link #check}.
+   * The maximum number of streams per connection. HTTP/2 recommends that servers allow at least 100, and one of those is reserved for {@link #check}.
    */
   static final int STREAMS_MAX = 99;
 

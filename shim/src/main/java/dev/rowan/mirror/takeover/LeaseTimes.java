@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
  */
 record LeaseTimes(
     Map<Long, LeaseTimeToLiveResponse> leases, long term, long startNanos, long endNanos) {
-  /** The number of times per TTL that clients renew a lease. */
+  /** How many times a client renews a lease within one TTL. */
   private static final int RENEWAL_DIVISOR = 3;
 
   /** Fetches the TTLs from a member. This call blocks. */

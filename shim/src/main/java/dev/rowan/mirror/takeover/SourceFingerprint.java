@@ -22,7 +22,7 @@ record SourceFingerprint(LocalCopy copy, Ownership ownership) {
   private static final Logger log = LoggerFactory.getLogger(SourceFingerprint.class);
   private static final String ROW_PREFIX = "former/";
 
-  /** Stored instead of the fingerprint once another cluster has been seen. */
+  /** The value that replaces the fingerprint once a different cluster has been found at the source's address. */
   private static final ByteString REPLACED = ByteString.copyFromUtf8("replaced");
 
   enum Identity {

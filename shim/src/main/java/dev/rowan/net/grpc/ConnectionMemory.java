@@ -43,14 +43,13 @@ final class ConnectionMemory {
   static final Attributes.Key<ConnectionMemory> KEY = Attributes.Key.create("rowan.memory");
 
   /**
-   * All connections together may use the heap size divided by this number. Without a limit, Netty's
+   * The memory limit for all connections together is the heap size divided by this number. Without a limit, Netty's
    * buffers could grow as large as the heap.
    */
   private static final int HEAP_DIVISOR = 2;
 
   /**
-   * In the small profile, partially received requests may use the heap size divided by this number.
-   * They are buffered outside the heap, where that profile has little room.
+   * In the small memory profile, the limit for partially received requests is the heap size divided by this number. They are buffered off-heap, and that profile leaves little off-heap memory.
    */
   private static final int INCOMPLETE_HEAP_DIVISOR = 12;
 
@@ -93,8 +92,7 @@ final class ConnectionMemory {
   }
 
   /**
-   * Returns whether a partially received request may continue. One that is larger than the limit
-   * may, while few others are arriving.
+   * Returns whether there is enough memory to keep receiving a request. The limit for partially received requests may be exceeded, provided that all other such requests use at most a quarter of it.
    */
   boolean admitsIncomplete(long ownBytes) {
     long total = limit.incomplete.get();

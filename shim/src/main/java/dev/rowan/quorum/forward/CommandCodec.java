@@ -24,7 +24,7 @@ final class CommandCodec {
 
   private CommandCodec() {}
 
-  /** Returns whether the leader executes this command on behalf of all members. */
+  /** Returns whether a follower must forward this command to the leader. Internal commands, such as lease expiry, are never forwarded. */
   static boolean runsOnLeader(Command<?> command) {
     return switch (command) {
       case Command.ExpireLeases _, Command.BeginTerm _, Command.PutMeta _, Command.OfMirror<?> _ ->

@@ -21,7 +21,7 @@ record Meta(int pageBytes, long root, long freelist, long pages, long transactio
   private static final int MAGIC = 0xED0CDAED;
   private static final int VERSION = 2;
 
-  /** The number of bytes covered by the checksum, which are all the fields before it. */
+  /** The number of bytes that the checksum covers: all the fields that precede it. */
   private static final int CHECKED_BYTES = 56;
 
   private static final long FNV_OFFSET = 0xcbf29ce484222325L;
