@@ -33,8 +33,7 @@ interface Mode {
   default void start(CloseStack parts) {}
 
   /**
-   * Returns whether this server was started with --force-new-cluster. Any writes that this server
-   * had not received are then lost.
+   * Returns whether this server was started with --force-new-cluster. If so, any writes that had not been replicated to this server are lost.
    */
   default boolean isForced() {
     return false;
@@ -65,8 +64,7 @@ interface Mode {
   }
 
   /**
-   * Returns the gate that lets certain calls use the local copy of the store while the other
-   * members are down. Returns null if this process has no local copy.
+   * Returns the gate that lets calls such as Snapshot use the local copy of the store while the quorum has no leader. Returns null if this process has no local copy.
    */
   default @Nullable LeaderlessGate survivorGate(Store store, Host host) {
     return null;

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The methods that throw {@link LogException} block on the database.
  */
 public final class BackupAccess {
-  /** The meta bucket that contains the {@link #notes}. */
+  /** The meta bucket that contains the backup's metadata rows ({@link #notes}). */
   public static final String BUCKET = StoreState.BACKUP_BUCKET;
 
   private final StoreParts parts;

@@ -93,7 +93,7 @@ public final class MirrorStore {
     parts.hub.skipTo(compactRevision);
   }
 
-  /** Records that a client has seen a revision that the store hasn't copied yet. */
+  /** Records that a client has seen a revision that the mirror hasn't copied from its source yet. New watches without a start revision then begin after that revision. */
   public void recordUncopiedRevision(long revision) {
     parts.hub.beginAfter(revision);
   }

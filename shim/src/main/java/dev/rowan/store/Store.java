@@ -596,7 +596,7 @@ public final class Store implements AutoCloseable {
   }
 
   /**
-   * Returns which side accepts writes: this store or its source. The result reflects the log as far
+   * Returns whether this store or its source accepts writes. The result reflects the log as far
    * as this instance has read it, so it may be more recent than the {@link #view}.
    */
   public Ownership ownership() {

@@ -74,7 +74,7 @@ final class ForwardedCommands {
   }
 
   /**
-   * The state of calls to one leader. The id is 0 while no leader is known. Only the synchronized
+   * Counts the calls in flight to one leader, and records whether further calls are paused. The id is 0 while no leader is known. Only the synchronized
    * methods of the enclosing class use its mutable fields.
    */
   private static final class Leader {

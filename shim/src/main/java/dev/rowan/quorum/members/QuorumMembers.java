@@ -75,7 +75,7 @@ public final class QuorumMembers {
    *
    * @param leaders the listener with which the Raft member was opened
    * @param carrier calls {@link #decide} on another member
-   * @param timer a thread that never blocks
+   * @param timer runs tasks that must not block
    */
   public QuorumMembers(
       Options options,

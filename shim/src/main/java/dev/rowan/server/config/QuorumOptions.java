@@ -252,7 +252,7 @@ public final class QuorumOptions {
       flags.note(
           "this flag is ignored because the member already has data: " + e.getMessage(), cluster);
     }
-    // The id 0 is a placeholder that no real member has.
+    // The real id is in the data directory. Use 0 here, because no member has that id.
     return List.of(new Member(0, flags.get(Flag.NAME).text(), listen));
   }
 
@@ -427,7 +427,7 @@ public final class QuorumOptions {
         Math.max(WAITING_BYTES_MAX, 2L * entry),
         count == 0 ? RaftConfig.Limits.DEFAULT.snapshotEntries() : count,
         flags.get(Flag.SNAPSHOT_CATCHUP_ENTRIES).count(),
-        // Ratis reads and caches whole files.
+        // Ratis loads whole log segments into memory, so a small heap needs smaller segments.
         (int) Memory.chunkBytes(RaftConfig.Limits.DEFAULT.segmentBytes()));
   }
 }

@@ -17,7 +17,7 @@ sealed interface Finding {
    *
    * @param origin the source of the import, or null unless the store was imported from etcd's
    *     directory or kine's table
-   * @param owner false if the store mirrors another store, or is frozen
+   * @param owner whether the store accepts writes itself. False if it is a mirror, or is frozen so that neither it nor its source accepts writes
    */
   record RowanStore(Endpoint location, StoreSummary summary, @Nullable Origin origin, boolean owner)
       implements Finding {
@@ -64,7 +64,7 @@ sealed interface Finding {
 
   /** The data of an etcd or kine installation that Rowan replaces. */
   sealed interface Foreign extends Finding {
-    /** The placeholder for an unreadable revision. */
+    /** Indicates that a revision could not be read. */
     long UNKNOWN = -1;
 
     long revision();

@@ -24,7 +24,7 @@ sealed interface StartPlan {
   /**
    * Serves existing data.
    *
-   * @param unused other data that won't be served and that may be missing from the store
+   * @param unused etcd or kine data that won't be served, although it may contain writes that the store lacks
    */
   record Serve(Endpoint store, String reason, List<Foreign> unused) implements Open {}
 
@@ -78,7 +78,7 @@ sealed interface StartPlan {
    */
   record NotMember(RowanStore store) implements Refuse {}
 
-  /** A quorum has refused this server, which now lacks the quorum's flags and has no data. */
+  /** A running quorum refused this server as a member at an earlier startup. The server has no data and was now started without the quorum flags, so it would create a second store. */
   record RefusedMember() implements Refuse {}
 
   /** A location that could contain the store cannot be read or replaced. */

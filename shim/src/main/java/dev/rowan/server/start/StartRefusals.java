@@ -378,8 +378,7 @@ final class StartRefusals {
   }
 
   /**
-   * Returns a --wal-dir placeholder if etcd's WAL is stored elsewhere, because only the operator
-   * knows its location.
+   * Returns the option "--wal-dir DIR" if etcd's WAL is outside its data directory. The operator must fill in DIR, because Rowan doesn't know the location.
    */
   private static String walOption(EtcdData etcd) {
     return EtcdDataDirectory.lacksLog(etcd.directory()) ? " --wal-dir DIR" : "";
@@ -397,7 +396,7 @@ final class StartRefusals {
       command += "sqlite://" + quoted(file(kine.location()));
     }
     if (survey.endpoint() instanceof Endpoint.Server) {
-      // The message uses a placeholder, because only the operator knows the full URL, including the
+      // The message says "URL" instead of the actual endpoint, because only the operator knows the full URL, including the
       // password.
       return command + " --endpoint URL. URL is the endpoint of this server";
     }

@@ -61,7 +61,7 @@ import org.slf4j.LoggerFactory;
  * Executes the {@link StartPlan} of a server, in every mode. Used by the thread that starts the
  * server.
  *
- * <p>A survey takes no lock, so another process may change the data after it was surveyed. Each
+ * <p>The {@link Surveyor} inspects the existing data without taking a lock, so another process may change that data afterwards. Each
  * step therefore checks again: a bulk load commits only into an empty store, and the plan is
  * recomputed under the lock both when kine's file is replaced and when a store is opened.
  *

@@ -92,7 +92,7 @@ final class Surveyor {
   }
 
   /**
-   * Adds the store's default location to the survey. That location is used by a server without
+   * Makes {@link #survey()} also look for a store in the default location. That location is used by a server without
    * --name, and is the default target of an import.
    *
    * @param served whether to report a store in that location even if it has been served before.
@@ -116,7 +116,7 @@ final class Surveyor {
   }
 
   /**
-   * Surveys the existing data.
+   * Inspects every location that could contain the store.
    *
    * @throws LogException if a database server is unavailable, because its content is then unknown
    */
@@ -125,7 +125,7 @@ final class Surveyor {
   }
 
   /**
-   * Repeats a survey after a store has been opened. The opened store's in-memory state is used, so
+   * Inspects the existing data again after a store has been opened. The opened store's in-memory state is used, so
    * its database isn't read again.
    */
   Survey survey(Survey before, Endpoint location, Store opened) throws LogException {
@@ -219,8 +219,7 @@ final class Surveyor {
 
   private @Nullable Unreadable unreadable(Endpoint location, LogException cause)
       throws LogException {
-    // The store was found without using libpq's environment variables. Ignore the error, because
-    // those variables may point to an unreachable database.
+    // Ignore the error if the store is in the database that the URL names when libpq's environment variables are ignored. Those variables may point to a different, unreachable database.
     if (location instanceof Endpoint.Server
         && (isElsewhere(endpoint) || isElsewhere(formerDatabase))) {
       return null;
@@ -266,7 +265,7 @@ final class Surveyor {
 
   /**
    * Looks in the same directory for a store that was imported from kine under the default file
-   * name. That name is used by imports for a regular server, rather than for {@code rowan kine}.
+   * name. An import uses that name if it prepares the store for a regular server rather than for {@code rowan kine}.
    */
   private void addImported(List<Finding> found, Path file) throws LogException {
     if (!file.endsWith(Endpoint.DEFAULT_FILE)

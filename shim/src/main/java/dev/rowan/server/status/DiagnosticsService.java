@@ -48,9 +48,9 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
   /**
    * Creates the service.
    *
-   * @param surroundings supplies a status with the mode, the members, the backup and the mirror;
+   * @param surroundings supplies a partial status that describes the server's mode, members, backup and mirror;
    *     must not block
-   * @param threads may block on files
+   * @param threads an executor whose threads may block on file I/O
    */
   public DiagnosticsService(
       Store store,

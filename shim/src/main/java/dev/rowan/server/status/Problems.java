@@ -45,7 +45,7 @@ final class Problems {
     this.status = status;
   }
 
-  /** Returns the problems, starting with those that stop clients. */
+  /** Returns the problems, starting with those that make client requests fail. */
   static List<Problem> of(ServerStatus status) {
     Problems problems = new Problems(status);
     problems.availability();

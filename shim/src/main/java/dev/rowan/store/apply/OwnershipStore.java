@@ -40,9 +40,7 @@ public final class OwnershipStore {
   }
 
   /**
-   * Requires this store to remain writable: it fails if another instance turns it into a mirror or
-   * freezes it. This instance has no connection to a source, so it would otherwise serve stale
-   * reads.
+   * Makes this instance fail if another instance turns the store into a mirror or stops it from accepting writes. This instance has no connection to a source, so it would otherwise serve stale reads.
    */
   public void requireOwner() {
     ownerOnly = true;

@@ -229,7 +229,7 @@ public final class TxnApplier {
     if (lease == null) {
       throw EtcdError.LEASE_NOT_FOUND.exception();
     }
-    // The lease's expiry can't be rejected, and deletes all of its keys in one revision.
+    // When a lease expires, all of its keys are deleted in one revision. An expiry can't be rejected, so enforce the limit on changes per revision now.
     if (!lease.keys().contains(request.getKey())) {
       checkChangeCount(lease.keys().size() + 1L);
     }

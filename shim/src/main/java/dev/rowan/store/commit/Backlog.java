@@ -56,7 +56,7 @@ final class Backlog {
    */
   private static final double RETURNING_CLIENT_FRACTION = 0.9;
 
-  /** If delaying a batch gains nothing, this many subsequent batches are not delayed. */
+  /** The number of batches that are committed without a delay after a delay has failed to collect even half of the expected commands. */
   private static final int UNDELAYED_BATCHES = 32;
 
   private final ReentrantLock lock = new ReentrantLock();
@@ -181,7 +181,7 @@ final class Backlog {
     delayNanos = Math.min(DELAY_MAX.toNanos(), nanos / 2);
   }
 
-  /** Returns how many additional commands a batch should wait for, or 0 if it shouldn't wait. */
+  /** Returns the queue length that the next batch waits for, or 0 if it shouldn't wait. */
   int targetQueueSize() {
     return targetQueueSize;
   }

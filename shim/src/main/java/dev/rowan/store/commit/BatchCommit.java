@@ -372,7 +372,7 @@ final class BatchCommit {
    *
    * @param waiting the batch's commands, which are failed and removed if the outcome can't be
    *     determined
-   * @return true if a recovery intervened. The batch has then been read back from the log and
+   * @return true if a failover recovery ran between two attempts. The batch has then been read back from the log and
    *     published
    */
   private boolean appendUntilKnown(Batch batch, List<QueuedCommand<?>> waiting)

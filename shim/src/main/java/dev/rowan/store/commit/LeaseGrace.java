@@ -20,7 +20,7 @@ import java.util.function.LongSupplier;
  * </pre>
  */
 final class LeaseGrace {
-  /** Work that takes longer than this delays lease renewals, even if it succeeds. */
+  /** A round of work that takes longer than this counts as an outage even if it succeeds, because it delays lease renewals. */
   static final Duration STALLED = Duration.ofSeconds(1);
 
   private final Lessor leases;

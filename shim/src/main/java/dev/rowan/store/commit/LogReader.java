@@ -251,8 +251,7 @@ final class LogReader {
   }
 
   /**
-   * Attaches keys to their leases if the keys were read first. This happens because leases are meta
-   * rows, which arrive on the last page.
+   * Attaches the keys that were read before their leases. Keys can arrive first because leases are meta rows, which are on the last page of changes.
    */
   private void attach() {
     for (LogRow row : unattached) {

@@ -56,7 +56,7 @@ final class RowRemoval {
     return ids.length > 0 ? kept.move(ids, ends) : 0;
   }
 
-  /** Removes part of the garbage from the log. */
+  /** Removes some of the rows that compaction has made unreadable from the log. */
   Sequencer.Pruned prune(Garbage garbage, int from, int end, long compactRevision)
       throws LogException {
     Stopwatch stopwatch = Stopwatch.createStarted();

@@ -407,7 +407,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   /**
-   * Removes part of the garbage that the index found. Once the last part is removed, the index
+   * Removes part of the {@link Garbage}, the rows that compaction has made unreadable. Once the last part is removed, the index
    * drops the corresponding entries.
    *
    * @param from the index of the first unit of garbage to remove

@@ -58,7 +58,7 @@ public final class Pruner {
   /** Pause before a failed step is retried. */
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
-  /** The maximum time for which a hold may delay urgent pruning. */
+  /** How long a {@link PruningHold} that yields to urgent pruning may still delay it. Pruning is urgent while a client is waiting for it. */
   private static final Duration URGENT_MAX = Duration.ofSeconds(2);
 
   private final KeyIndex index;
@@ -82,7 +82,7 @@ public final class Pruner {
   /** The compact revision of the most recently started run. */
   private long startedTo = -1;
 
-  /** The sequencer's reload count, read just before the current garbage was collected. */
+  /** The value of {@link Sequencer#reloads}, read just before the current garbage was collected. */
   private volatile int reloads;
 
   /** Decides how long to wait before the first step. */
@@ -305,7 +305,7 @@ public final class Pruner {
     }
   }
 
-  /** Prunes the keys that follow the given key, or all keys if it is null. */
+  /** Prunes the compacted rows of the keys after the given key, or of all keys if it is null. */
   private void pruneAfter(byte @Nullable [] after) {
     int most = kept == null ? COLLECTED_ROWS_MAX : COLLECTED_ROWS_WITH_HISTORY_MAX;
     reloads = sequencer.reloads();

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * epoch          the timeline on which the store accepts writes ({@link Epoch})
- * time           a time at which the store had not yet passed its current revision
+ * time           a timestamp that precedes every revision after the current one
  * skip           the last {@link RevisionSkip}
  * instance/ID    an instance that may acknowledge writes, registered by its first batch
  * report/ID      the latest head that an instance knew when it detected a timeline change

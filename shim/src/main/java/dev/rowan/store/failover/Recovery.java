@@ -84,7 +84,7 @@ final class Recovery {
   private FailoverRows rows;
 
   /**
-   * The time of the last progress: either the log advanced towards a head that an instance had
+   * When the recovery last made progress: either the log advanced towards a head that an instance had
    * reported, or another instance reported its head.
    */
   private long progressNanos;
@@ -298,7 +298,7 @@ final class Recovery {
   }
 
   /**
-   * Returns whether every write is known to some registered instance. The result is false if no
+   * Returns whether every acknowledged write must have been seen by a registered instance, so that the instances' reports reveal any lost write. The result is false if no
    * instance is registered, because an instance may have started, written and stopped unnoticed. It
    * is also false while an earlier Rowan version is running, because such instances never register.
    */

@@ -22,7 +22,7 @@ final class DeletedObjects {
   private long earliest;
 
   /**
-   * A row to read.
+   * The row that contains the state chosen for a deleted object.
    *
    * @param omission the reason why the row's object stays deleted, or null if it is restored
    */

@@ -63,7 +63,7 @@ public final class HistoryExpiry {
   /** Whether this instance has already warned that history recording is disabled. */
   private boolean warnedOfDisabledHistory;
 
-  /** The most recently completed deletion. */
+  /** The last plan whose rows have all been deleted. */
   private volatile @Nullable Plan done;
 
   private volatile long bytes;

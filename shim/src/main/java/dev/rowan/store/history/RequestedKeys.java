@@ -59,7 +59,7 @@ record RequestedKeys(KeyRange range, @Nullable Predicate<byte[]> filter, ByteStr
   }
 
   /**
-   * Returns how many rows to read at a time when {@code missing} rows are still needed.
+   * Returns how many rows the next query should read, if the page still needs {@code missing} rows.
    *
    * @param searched the number of rows to read if there is a filter, which may reject most of them
    */

@@ -10,7 +10,7 @@ import dev.rowan.support.Memory;
  * @param queueBytes the limit for writes waiting to be committed. The same limit applies to events
  *     queued for watchers
  * @param responseBytes the limit for all responses under construction
- * @param manifestBytes the limit for the objects of all manifests that clients are reading
+ * @param manifestBytes the limit for the Kubernetes objects that all manifests requests keep in memory
  */
 public record MemoryBudget(
     long cacheBytes, long queueBytes, long responseBytes, long manifestBytes) {
@@ -37,15 +37,14 @@ public record MemoryBudget(
    */
   private static final long RESERVED_BYTES = 18L << 20;
 
-  /** The heap that is reserved in addition for a quorum, a continuous backup or a history. */
+  /** The additional heap that is reserved for each of these features: quorum membership, continuous backup and history. */
   private static final long FEATURE_BYTES = 6L << 20;
 
   /** The heap that one change needs until its revision has been committed and published. */
   private static final long CHANGE_BYTES = 700;
 
   /**
-   * The maximum number of keys that one request may change. In the small profile, the heap runs out
-   * before the row ids do.
+   * The maximum number of keys that one request may change. It is normally the number of sub-revisions that a row id can encode, but the small memory profile may lack the heap for that many.
    */
   public static final long CHANGES_MAX =
       Memory.isSmallProfile()
@@ -64,7 +63,7 @@ public record MemoryBudget(
   /**
    * Like {@link #ofHeap()}, for a server with features that need heap of their own.
    *
-   * @param features how many of a quorum, a continuous backup and a history the server has
+   * @param features how many of these features are enabled: quorum membership, continuous backup and history
    */
   public static MemoryBudget ofHeap(int features) {
     long heap = Runtime.getRuntime().maxMemory();

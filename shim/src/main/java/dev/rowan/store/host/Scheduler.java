@@ -5,7 +5,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs the work of other packages on a store's threads, so that it stops when the store is closed.
+ * Runs tasks from other packages on a store's threads, so that the tasks stop when the store is closed.
  * The methods that run a single task throw {@link RejectedExecutionException} if the store is
  * closed or too many tasks are queued. Thread-safe.
  */

@@ -52,8 +52,7 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
   private static final int RUN_RATIO = 4;
 
   /**
-   * Replaces {@link #RUN_RATIO} once the rows could fill a quarter of the heap. A store that fits
-   * into the heap while it is served must also fit while it is loaded.
+   * Replaces {@link #RUN_RATIO} once the rows could fill a quarter of the heap. The higher ratio saves memory, so that a heap that is large enough to serve a store is also large enough to load it.
    */
   private static final int TIGHT_RUN_RATIO = 16;
 
@@ -176,7 +175,7 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
       }
       if (order == 0) {
         entry = older[next].followedBy(entry);
-        // Otherwise the heap would hold two copies of all revisions until the merge has finished.
+        // Release the merged entries now, or the heap would hold two copies of all revisions until the merge has finished.
         older[next++] = null;
         newer[i] = null;
       }

@@ -54,7 +54,7 @@ public final class KeyEntry {
     this.leaseId = leaseId;
   }
 
-  /** Returns the accounted size of a row, in bytes. */
+  /** Returns the estimated size of a row in the database, in bytes. */
   public static int rowBytes(int keyBytes, int valueBytes) {
     return ROW_BYTES + keyBytes + valueBytes;
   }
