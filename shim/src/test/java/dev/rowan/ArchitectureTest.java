@@ -261,7 +261,7 @@ class ArchitectureTest {
   }
 
   /**
-   * Other modules open members through RaftMembers, and otherwise need only the types in
+   * Other modules start a Raft member through RaftMembers, and otherwise need only the types in
    * dev.rowan.raft.
    */
   @Test

@@ -71,7 +71,7 @@ final class SimulatedOperator {
   private int nextMember = 3;
 
   /**
-   * For each fence that was lifted and then set again, the source's revision when it was set again.
+   * The source's revision at the time when a fence (its CORRUPT alarm) was raised again after being disarmed, keyed by the alarm's member id.
    */
   private final Map<Long, Long> refenced = new ConcurrentHashMap<>();
 
@@ -122,7 +122,7 @@ final class SimulatedOperator {
 
   /**
    * Returns the revision at which a fenced source must remain. It can be later than the takeover
-   * revision, because leases expire on the source while the fence is lifted.
+   * revision, because leases expire on the source while its CORRUPT alarm is disarmed.
    */
   long fencedRevision(Ownership owner) {
     return refenced.getOrDefault(owner.getFence(), owner.getTakenRevision());

@@ -293,8 +293,7 @@ public final class MemberGroup implements AutoCloseable {
   }
 
   /**
-   * Waits until a member has the given role in the Raft configuration of every running member,
-   * including its own.
+   * Waits until a member has the given role in the Raft configuration of every running member.
    */
   public void awaitRole(long id, Peer.Role role) {
     await()

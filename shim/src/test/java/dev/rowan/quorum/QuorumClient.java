@@ -49,7 +49,7 @@ final class QuorumClient {
           .setKeysOnly(true)
           .build();
 
-  /** The revision of each acknowledged key. No key is written twice. */
+  /** The revision of each acknowledged write, by key. No key is written twice. */
   private final Map<String, Long> acknowledged = new HashMap<>();
 
   /** The highest revision that each member has returned in a response. */

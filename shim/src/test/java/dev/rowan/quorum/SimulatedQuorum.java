@@ -97,7 +97,7 @@ final class SimulatedQuorum {
   /** Each member's own disk; null if this scenario doesn't fill disks. */
   private final @Nullable Map<SimulatedMember, SmallDisk> disks;
 
-  /** The members as the operator knows them. The value is true for a voter. */
+  /** The members that the operator believes to be in the cluster. The value is true for a voter. */
   private Map<SimulatedMember, Boolean> members = new LinkedHashMap<>();
 
   /**
@@ -542,8 +542,7 @@ final class SimulatedQuorum {
     lost.remove(survivor);
     members = new LinkedHashMap<>(Map.of(survivor, true));
     tentativeMembers = members;
-    // Wait for the archive to catch up. The survivor may replace the archive's previous writer only
-    // until its next restart.
+    // Wait for the archive to catch up. The survivor must take over from the archive's previous writer now, because it is no longer allowed to do so after its next restart.
     until("the survivor takes a write", () -> client.write(survivor));
     awaitArchive();
     return true;

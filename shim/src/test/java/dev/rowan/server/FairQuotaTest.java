@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the queue, the baseline and the early compaction of the fair quota policy. See also {@link
+ * Tests the fair quota policy's request queueing, its early compaction, and the baseline from which it measures growth. See also {@link
  * FloodSimulationTest}.
  */
 final class FairQuotaTest {

@@ -114,7 +114,9 @@ final class SimulatedDatabase {
     private final List<Tables> states;
 
     /**
-     * @param branch the timeline's branch, or null to start a new branch
+     * Creates a server with the given states.
+     *
+     * @param branch the branch of the {@link Timeline} to continue, or null to start a new one, as a promotion does
      */
     private Server(List<Tables> states, String lineage, @Nullable String branch, boolean restored) {
       long number = servers.incrementAndGet();
@@ -185,7 +187,7 @@ final class SimulatedDatabase {
       return tables().lastSkip();
     }
 
-    /** Returns the ids of the instances' registration rows. */
+    /** Returns the ids of the meta rows with which Rowan instances have registered in this database. */
     Set<String> registered() {
       return tables().liveMeta().stream()
           .map(row -> row.id().toStringUtf8())

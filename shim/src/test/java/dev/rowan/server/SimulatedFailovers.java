@@ -52,14 +52,14 @@ import org.jspecify.annotations.Nullable;
  *   <li>A restore is never undone, and a former primary receives no writes.
  * </ol>
  *
- * <p>The recovery's clock advances only when all servers are waiting for it, so the outcome doesn't
+ * <p>The clock that times failover recovery advances only when all servers are waiting for it, so the outcome doesn't
  * depend on the speed of the machine.
  */
 final class SimulatedFailovers implements AutoCloseable {
   private static final int FAULTS = 4;
   private static final Duration REPORT_WAIT = Duration.ofMillis(300);
 
-  /** A server that has inspected an unchanged log this many times is considered idle. */
+  /** A server is considered idle once its failover recovery has polled the log this many times without finding a change. */
   private static final int IDLE_INSPECTIONS = 4;
 
   enum Fault {
@@ -101,7 +101,7 @@ final class SimulatedFailovers implements AutoCloseable {
 
   /**
    * @param seen collects the faults and outcomes that have occurred
-   * @param recovers see {@link SupervisedServer}
+   * @param recovers false to run the servers without any protection against lost writes
    */
   SimulatedFailovers(long seed, Path directory, Set<String> seen, boolean recovers)
       throws UsageException {

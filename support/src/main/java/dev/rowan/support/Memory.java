@@ -1,6 +1,6 @@
 package dev.rowan.support;
 
-/** The limits that follow from the memory of this process, for all modules. */
+/** Limits that depend on this process's heap size, shared by all modules. */
 public final class Memory {
   public static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
 
@@ -11,14 +11,13 @@ public final class Memory {
     return "small".equals(System.getProperty("rowan.profile"));
   }
 
-  /** Returns whether the small profile runs with less than 192 MiB of memory. */
+  /** Returns whether the small profile is in use with a heap below 80 MiB, which the launcher chooses if there is less than 192 MiB of memory. */
   public static boolean isTinyHeap() {
     return isSmallProfile() && HEAP_BYTES < 80 << 20;
   }
 
   /**
-   * Returns the size limit for a group of rows that is read or written at once, which is lower than
-   * preferred if the heap is small. The limit is a small fraction of the heap, because drivers and
+   * Returns the size limit for a group of rows that is read or written at once: {@code preferredBytes}, or less if the heap is small. The limit is a small fraction of the heap, because drivers and
    * encoders copy such rows, and several tasks may each hold a group.
    */
   public static long chunkBytes(long preferredBytes) {

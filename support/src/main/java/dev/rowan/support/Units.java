@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 
-/** Formats sizes and times for people. */
+/** Formats sizes and durations in a human-readable form. */
 public final class Units {
   private static final List<String> SIZES = List.of("B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB");
 
@@ -18,7 +18,7 @@ public final class Units {
   }
 
   /**
-   * Formats a time in the largest unit that it contains at least twice, such as "90 seconds" or "3
+   * Formats a duration in the largest unit that gives a value of at least 2, such as "90 seconds" or "3
    * days".
    */
   public static String time(Duration time) {

@@ -65,7 +65,7 @@ public final class HashCalls {
     this.timeoutNanos = timeout.toNanos();
   }
 
-  /** Hashes the whole store except the term, which changes at every startup. */
+  /** Hashes the whole store except the meta row that holds the Raft term, which changes at every startup. */
   public void hash(StreamObserver<HashResponse> reply) {
     runAsLongTask(
         () -> {

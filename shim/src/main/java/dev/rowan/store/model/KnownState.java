@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param owner whether the store accepted writes itself at that time, instead of mirroring another
  *     store
  * @param timeMillis when the state was current, in milliseconds since the Unix epoch
- * @param source the name of the record, for use in messages
+ * @param source the name of the external record that reported this state, for use in messages
  */
 public record KnownState(
     long revision,

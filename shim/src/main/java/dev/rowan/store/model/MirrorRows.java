@@ -12,8 +12,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meta rows of a current or former mirror: its {@link Ownership}, and the notes that its
- * instances exchange. These rows are excluded from snapshots, copies and archives.
+ * The meta rows of a current or former mirror: its {@link Ownership}, and the other state that its instances share, such as the {@link CopyGaps}. These rows are excluded from snapshots, copies and archives.
  */
 public final class MirrorRows {
   /** The meta bucket that contains these rows. */
@@ -28,7 +27,7 @@ public final class MirrorRows {
   private MirrorRows() {}
 
   /**
-   * Decodes the list of gaps, oldest first.
+   * Decodes the ranges of revisions that the source compacted before the mirror could copy them, oldest first.
    *
    * @param blob the row's content, or null if the store has no such row
    */

@@ -1,7 +1,7 @@
 package dev.rowan.store.model;
 
 /**
- * A hold that delays pruning on this instance. Other instances that share the log are unaware of
+ * A reader's temporary hold on a revision, which keeps this instance from pruning the rows that the reader still needs. Other instances that share the log are unaware of
  * it. Thread-safe.
  */
 public interface PruningHold extends AutoCloseable {

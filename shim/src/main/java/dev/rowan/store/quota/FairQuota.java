@@ -32,7 +32,7 @@ public final class FairQuota {
   /** The key that kube-apiserver must write before it can compact. */
   private static final ByteString COMPACTOR_KEY = ByteString.copyFromUtf8("compact_rev_key");
 
-  /** The maximum size of the compactor key's value, which is a revision in decimal. */
+  /** The maximum size of the value of {@link #COMPACTOR_KEY}, which is a revision in decimal. */
   private static final int COMPACTOR_VALUE_BYTES_MAX = 20;
 
   /**
@@ -243,9 +243,7 @@ public final class FairQuota {
   }
 
   /**
-   * Returns whether a put is a Lease update that is allowed to exceed a prefix limit. Cleanup can
-   * push a tenant over its limit, and the tenant's nodes and controllers must keep working for the
-   * cleanup to finish.
+   * Returns whether a put is a Lease update that is allowed to exceed a prefix limit. Deleting objects rewrites them, which can push a tenant over its limit, and the tenant's nodes and controllers must keep working for the deletions to finish.
    */
   private static boolean isNeededLease(PutRequest put, long excess, long limit, KeyIndexView view) {
     return Exemption.isLease(put)
@@ -304,7 +302,7 @@ public final class FairQuota {
     long usedBytes = now.usedBytes();
     long roomBytes = Math.max(quotaBytes / 100, QuotaLevel.WRITES_END.of(quotaBytes) - usedBytes);
     boolean crowded = usedBytes >= QuotaLevel.CROWDED.of(quotaBytes);
-    // Once the store is crowded, assume no compression, because a flood may compress less well than
+    // From the CROWDED level onwards, assume no compression, because a flood may compress less well than
     // earlier data.
     double compression = Math.min(now.compressionSince(since), crowded ? 1 : Double.MAX_VALUE);
     return Offenders.find(now, since, (long) (roomBytes * compression), crowded);
@@ -368,8 +366,7 @@ public final class FairQuota {
   }
 
   /**
-   * Returns whether a write may be ordinary churn, such as a pod update in a store that is already
-   * nearly full because of a slow leak. Such a write is admitted, and an urgent compaction then
+   * Returns whether a write may be a routine update rather than part of a flood, such as a pod update in a store that has slowly become almost full. Such a write is admitted, and an urgent compaction then
    * frees the old revisions.
    */
   private boolean isChurn(@Nullable KeyEntry before) {
@@ -423,7 +420,7 @@ public final class FairQuota {
       offenders(now, since)
           .forEach((owner, excess) -> {
             KeyIndexView.Bytes bytes = owner.bytes(view);
-            // A key prefix with only ordinary churn isn't reported, because its writes are at most
+            // A key prefix that has grown only through routine updates isn't reported, because its writes are at most
             // delayed until the next compaction.
             if (bytes.reclaimable() <= excess || owner.singleKey() || refusals.wasRefused(owner)) {
               state.addRefused(owner.message(bytes.kept()));
@@ -441,7 +438,7 @@ public final class FairQuota {
   }
 
   /**
-   * Counts and logs a refusal that is returned to a client of this instance. May be called from any
+   * Counts and logs a quota error that is returned to a client of this instance. May be called from any
    * thread.
    */
   public void noteRefusal(EtcdException refusal) {

@@ -18,7 +18,7 @@ public sealed interface Caller {
   /**
    * An authenticated user.
    *
-   * @param authRevision the auth revision for which the proof is valid (A-9, A-10)
+   * @param authRevision the auth revision for which the user's authentication is valid (A-9, A-10)
    * @param proof how the user was authenticated; it may become invalid while the request is queued
    */
   record AuthenticatedUser(String name, long authRevision, Proof proof) implements Caller {}
@@ -41,7 +41,7 @@ public sealed interface Caller {
      */
     record Token(ByteString digest) implements Proof {}
 
-    /** Proofs for which the server keeps no state. */
+    /** The authentication methods for which the server keeps no state. */
     enum Stateless implements Proof {
       CERTIFICATE,
       SIGNED

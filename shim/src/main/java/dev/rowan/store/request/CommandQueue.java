@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The interface through which the store's cluster layer uses the sequencer. All methods are
+ * The interface through which other components, such as command forwarding, submit work to the sequencer. All methods are
  * thread-safe and non-blocking.
  */
 public interface CommandQueue {

@@ -28,8 +28,7 @@ public interface Upstream {
   void published();
 
   /**
-   * Returns true if the source is responding and its events can reach this store, or if the source
-   * isn't needed.
+   * Returns true if the source is responding and its events can reach this store, or if this store isn't currently following the source.
    */
   boolean hasLeader();
 

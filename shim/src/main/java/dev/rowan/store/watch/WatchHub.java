@@ -199,8 +199,7 @@ public final class WatchHub implements CommitListener, AutoCloseable {
   }
 
   /**
-   * Cancels watchers ahead of a revision skip, as if the store had already been compacted at the
-   * given revision.
+   * Cancels watchers as if the store had already been compacted at the given revision. A mirror calls this when its source has been compacted past it.
    */
   public void skipTo(long compactRevision) {
     execute(open -> open.skipTo(compactRevision));

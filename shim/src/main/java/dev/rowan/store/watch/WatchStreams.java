@@ -15,7 +15,7 @@ final class WatchStreams {
   private final ProgressNotifier progress;
   private final Set<WatchStream> streams = new LinkedHashSet<>();
 
-  /** The compact revision that the store is about to skip to, or 0 if there is none. */
+  /** The revision at which a mirror's source was compacted past the mirror, or 0 if that hasn't happened. The mirror will never receive the events that it missed before this revision. */
   private long skippedTo;
 
   /**

@@ -36,8 +36,7 @@ final class BackupSimulationTest {
   }
 
   /**
-   * In the scenario with this seed, the bucket rejects one list request during the first audit of
-   * the archive.
+   * In the scenario with this seed, the bucket rejects one list request during the first {@code ArchiveAudit}, which checks that the archive can be restored.
    */
   @Test
   void auditInterruptedByBucketErrorIsRetriedSoon() throws Exception {

@@ -206,7 +206,7 @@ class KubernetesObjectTest {
     assertThat(secret.toYaml(true)).contains(copy);
   }
 
-  /** A hex dump of the Secret would reveal the values that the placeholders hide. */
+  /** A hex dump of the Secret would reveal its values, which are otherwise redacted. */
   @Test
   void damagedSecretIsNotShownAsBytes() {
     byte[] damaged = decode(SECRET).toByteArray();

@@ -178,8 +178,7 @@ class RenewalsTest {
       var _ = renewals.connections.reserve();
       failing.add(renewals.connections.areFailing());
       if (i == 1) {
-        // A connection that has passed a probe doesn't count as a failed new connection if it fails
-        // later.
+        // This connection has already passed a probe, so its failure now doesn't count towards the two consecutive failures.
         renewals.connections.check(probe);
       }
     }

@@ -193,7 +193,7 @@ class TlsPortTest {
     }
   }
 
-  /** Additional addresses are used for --listen-metrics-urls. */
+  /** A port listens on additional addresses when --listen-metrics-urls is set. */
   @Test
   void additionalAddressesAlsoRequireClientCertificate() throws Exception {
     var clients = new TlsConfig.Clients(true, root, null, List.of());

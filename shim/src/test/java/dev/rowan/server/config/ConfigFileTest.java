@@ -48,7 +48,7 @@ class ConfigFileTest {
             "only the configuration file is used: other flags and variables are ignored");
   }
 
-  /** etcd also accepts every irregularity in this configuration file. */
+  /** etcd also accepts all the unusual values and unknown keys in this configuration file. */
   @Test
   void configFileIsParsedAsLenientlyAsInEtcd() throws Exception {
     String file =

@@ -214,7 +214,7 @@ class OptionsTest {
   }
 
   /**
-   * The hint is given even if Rowan has a flag with a very similar name, such as --peer-cert-file.
+   * The error suggests {@code rowan kine} even if Rowan has a flag with a very similar name, such as --peer-cert-file.
    */
   @ParameterizedTest
   @ValueSource(strings = {"--listen-address", "--server-cert-file"})

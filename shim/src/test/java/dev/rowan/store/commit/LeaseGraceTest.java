@@ -90,7 +90,7 @@ final class LeaseGraceTest {
   }
 
   /**
-   * A deposed quorum leader never sees the successful append that would end the outage, and it may
+   * A quorum member that has lost leadership never sees the successful append that would end the outage, and it may
    * be re-elected days later.
    */
   @Test

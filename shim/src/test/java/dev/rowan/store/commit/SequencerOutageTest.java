@@ -145,8 +145,7 @@ final class SequencerOutageTest {
 
   /**
    * The sequencer can't tell whether its batch was committed, because another instance has written
-   * since. It may already have read that instance's changes by the next batch, so it must not
-   * assume that any are still unread.
+   * since. By the time of the next batch, the sequencer may already have read that instance's changes, so it must not expect to find new ones.
    */
   @Test
   void writesContinueAfterCommitWithUnknownOutcome() throws Exception {

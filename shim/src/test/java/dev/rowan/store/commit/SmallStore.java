@@ -107,7 +107,7 @@ public final class SmallStore implements AutoCloseable {
     sequencer.start();
   }
 
-  /** Returns a host that fails the test if its store fails. */
+  /** Returns a {@link Host} that fails the test if its store fails. */
   public static Host host() {
     return Host.of(MemoryBudget.ofHeap(), Assertions::fail);
   }

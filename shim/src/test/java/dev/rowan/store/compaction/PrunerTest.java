@@ -59,8 +59,7 @@ class PrunerTest {
   }
 
   /**
-   * Pruning runs in small steps, concurrently with a write. It visits the keys and the rows in
-   * different orders.
+   * Pruning runs in small steps, concurrently with a write. It finds the garbage in key order, but deletes the rows in revision order.
    */
   @Test
   void pruningLeavesOnlyReadableRows() throws Exception {

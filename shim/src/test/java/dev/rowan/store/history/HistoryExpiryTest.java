@@ -79,7 +79,7 @@ class HistoryExpiryTest {
     }
   }
 
-  /** Returns a clock that has run long enough to be trusted. */
+  /** Returns a {@link SteadyClock} that has already run long enough without a jump for expiry to rely on it. */
   private static SteadyClock steadyClock() {
     AtomicLong earlierMillis = new AtomicLong(SteadyClock.STEADY_AFTER.toMillis());
     SteadyClock clock =

@@ -46,8 +46,7 @@ class RevisionTimesTest {
   }
 
   /**
-   * Only the first change in each second has a timestamp. The other changes in that second are
-   * included because they may have happened after the requested time.
+   * Only the first change in each second has a timestamp. A query by start time includes the other changes in that second, because they may have happened after the requested time.
    */
   @Test
   void queryByStartTimeIncludesChangesFromSameSecond() throws Exception {
