@@ -49,7 +49,8 @@ public interface CommitLog {
    * @param rows complete revisions, in id order
    * @param meta every changed meta row, including removals; empty except on the last page
    * @param more whether further changes have already been committed
-   * @param heads the head of each new batch, up to a limit. Empty except on the last page of a log on a database server
+   * @param heads the head of each new batch, up to a limit. Empty except on the last page of a log
+   *     on a database server
    */
   record Changes(Head head, List<LogRow> rows, List<MetaRow> meta, boolean more, List<Head> heads) {
     public Changes(Head head, List<LogRow> rows, List<MetaRow> meta, boolean more) {
@@ -113,7 +114,8 @@ public interface CommitLog {
 
   /**
    * The maximum number of reader threads: one per processor, up to eight, plus one for small reads.
-   * There is also at most one reader for each 32 MiB of heap, because fetched rows occupy memory before they count towards any memory limit.
+   * There is also at most one reader for each 32 MiB of heap, because fetched rows occupy memory
+   * before they count towards any memory limit.
    */
   int READERS_MAX =
       Math.clamp(

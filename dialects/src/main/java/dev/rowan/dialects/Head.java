@@ -4,7 +4,8 @@ package dev.rowan.dialects;
  * The latest state of the log. The transaction that appends a batch also advances the head, which
  * gives all batches a total order.
  *
- * @param position starts at {@link #FRESH_POSITION} and increases by one with each batch, including batches without rows
+ * @param position starts at {@link #FRESH_POSITION} and increases by one with each batch, including
+ *     batches without rows
  * @param revision the current revision; 1 in a new, empty store
  * @param compactRevision the oldest revision that can be read; -1 if the store was never compacted
  * @param token the token of the latest batch; 0 in a new, empty store

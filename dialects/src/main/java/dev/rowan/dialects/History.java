@@ -76,7 +76,9 @@ public interface History {
   int expire(long throughEnd, int rowsMax) throws LogException;
 
   /**
-   * Returns whether rows should expire early because the disk is nearly full. Only a quorum member's history returns true, because a member can reuse the freed space and exits if its disk is full.
+   * Returns whether rows should expire early because the disk is nearly full. Only a quorum
+   * member's history returns true, because a member can reuse the freed space and exits if its disk
+   * is full.
    */
   default boolean isLowOnSpace() throws LogException {
     return false;
@@ -118,7 +120,8 @@ public interface History {
   }
 
   /**
-   * A page of rows returned by a read. A page of a substring search may be empty even though later rows match, because the search scans a limited number of rows.
+   * A page of rows returned by a read. A page of a substring search may be empty even though later
+   * rows match, because the search scans a limited number of rows.
    *
    * @param last the position after which the next read continues; null if no rows follow. If a
    *     search for changes stops at a revision boundary, the position consists of that revision's

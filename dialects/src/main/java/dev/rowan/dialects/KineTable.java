@@ -42,7 +42,10 @@ public final class KineTable implements AutoCloseable {
   /** A read fails if the server sends nothing for this long. */
   private static final int READ_TIMEOUT_MILLIS = 10 * 60 * 1000;
 
-  /** Makes a transaction read from one snapshot. PostgreSQL, MariaDB and MySQL all accept this statement before the transaction's first query. */
+  /**
+   * Makes a transaction read from one snapshot. PostgreSQL, MariaDB and MySQL all accept this
+   * statement before the transaction's first query.
+   */
   private static final String SNAPSHOT =
       "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY";
 

@@ -34,7 +34,8 @@ public interface LogMaintenance {
    * is loaded.
    *
    * <p>From then on, callers use {@link History#move} instead of {@link #prune}. A call to {@code
-   * prune} leaves a gap, so the history is then complete only from the end of that gap. Removing a prefix from the exclusions also leaves a gap.
+   * prune} leaves a gap, so the history is then complete only from the end of that gap. Removing a
+   * prefix from the exclusions also leaves a gap.
    *
    * @param excluded the prefixes of keys that aren't retained. Their rows are passed to {@code
    *     move} without an end revision. Each prefix is a single line of text

@@ -236,7 +236,8 @@ public interface HistoryContract extends LogFixture {
   }
 
   /**
-   * An instance that retains no history may prune rows a minute after another instance has moved them into the history.
+   * An instance that retains no history may prune rows a minute after another instance has moved
+   * them into the history.
    */
   @Test
   default void pruningAlreadyMovedRowsLeavesNoGap() throws LogException {

@@ -70,7 +70,8 @@ public interface HistorySearchContract extends LogFixture {
     List<LogRow> rows = new ArrayList<>();
     for (int i = 0; i < most + 2; i++) {
       String key = "k%05d.".formatted(i);
-      // A search that starts at the newest row reaches its row limit at row 2, in the middle of a revision.
+      // A search that starts at the newest row reaches its row limit at row 2, in the middle of a
+      // revision.
       rows.add(i == 2 ? batches().sameRevision(rows.getLast(), key) : batches().put(key, ""));
     }
     History history = move(rows, 30_000);

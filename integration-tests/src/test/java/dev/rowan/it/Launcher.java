@@ -18,8 +18,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Runs Rowan's launcher script, as users do. The script runs in a separate directory that contains only the packaged server, because inside the repository it would start another Maven build. All test JVMs
- * share that directory and its AOT class caches.
+ * Runs Rowan's launcher script, as users do. The script runs in a separate directory that contains
+ * only the packaged server, because inside the repository it would start another Maven build. All
+ * test JVMs share that directory and its AOT class caches.
  */
 public final class Launcher {
   private static final Path DIST =

@@ -174,7 +174,8 @@ public final class Rowan {
   }
 
   /**
-   * Returns a server's flags. Unless it uses SQLite, they include a {@code --state-dir} of its own, so that it shares no local files with the servers of other tests.
+   * Returns a server's flags. Unless it uses SQLite, they include a {@code --state-dir} of its own,
+   * so that it shares no local files with the servers of other tests.
    */
   static List<String> arguments(Path directory, int port, String endpoint, String... flags) {
     List<String> arguments = arguments(port, endpoint, flags);

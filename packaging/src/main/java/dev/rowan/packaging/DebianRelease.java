@@ -56,7 +56,8 @@ record DebianRelease(String text) {
           "the Release file of " + codename + " has no valid signature by " + key);
     }
     DebianRelease release = new DebianRelease(parts.group(1));
-    // Check the suite and the expiry date, because a Debian mirror could otherwise serve a correctly signed file that lacks security updates.
+    // Check the suite and the expiry date, because a Debian mirror could otherwise serve a
+    // correctly signed file that lacks security updates.
     if (!release.field("Codename").equals(Optional.of(codename))) {
       throw new IOException("the Release file of " + codename + " belongs to another suite");
     }

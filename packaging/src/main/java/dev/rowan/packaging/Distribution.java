@@ -122,7 +122,8 @@ record Distribution(Path directory) {
   }
 
   /**
-   * Builds a cache of the classes that a server loads and links, to speed up later startups. Building it runs a real server, which may time out on a busy machine. Rowan works without the
+   * Builds a cache of the classes that a server loads and links, to speed up later startups.
+   * Building it runs a real server, which may time out on a busy machine. Rowan works without the
    * cache, so a failure is only a warning.
    */
   void train(String kind) throws IOException, InterruptedException {

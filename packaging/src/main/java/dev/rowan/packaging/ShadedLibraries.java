@@ -26,7 +26,9 @@ final class ShadedLibraries {
 
   private static final String APACHE = "Apache-2.0";
 
-  /** The licence of each Maven group ID. They are listed here because the jars don't record them. */
+  /**
+   * The licence of each Maven group ID. They are listed here because the jars don't record them.
+   */
   private static final Map<String, String> LICENSES =
       Map.of(
           "com.github.stephenc.jcip",

@@ -14,7 +14,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DistributionTest {
   @TempDir Path directory;
 
-  /** A script replaces the JVM. It always writes a cache file, but exits successfully only on the given attempt. */
+  /**
+   * A script replaces the JVM. It always writes a cache file, but exits successfully only on the
+   * given attempt.
+   */
   @ParameterizedTest
   @CsvSource({"3, true", "4, false"})
   void failedTrainingIsRetriedAndNeverFailsTheBuild(int succeedingAttempt, boolean cached)

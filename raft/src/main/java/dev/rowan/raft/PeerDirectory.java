@@ -20,7 +20,8 @@ public final class PeerDirectory {
   private record Listing(Map<Long, List<PeerAddress>> byId, boolean anySecure, boolean allSecure) {}
 
   /**
-   * Creates an instance that knows only the expected addresses, until {@link #setMembers} is called.
+   * Creates an instance that knows only the expected addresses, until {@link #setMembers} is
+   * called.
    *
    * @param expected the addresses of the expected members, whose ids may not be known yet. These
    *     addresses are the fallback for members that aren't {@linkplain #setMembers listed}

@@ -131,7 +131,8 @@ public record RaftConfig(
    * @param pendingMax the maximum number of pending proposals. The same limit applies separately to
    *     pending calls
    * @param pendingBytesMax the maximum total size of pending proposals. The same limit applies
-   *     separately to pending calls. This much disk space is also kept free for the log when a snapshot is written
+   *     separately to pending calls. This much disk space is also kept free for the log when a
+   *     snapshot is written
    * @param snapshotEntries the number of entries after which the state is persisted and the earlier
    *     log is deleted, like etcd's --snapshot-count. This happens sooner if the entries fill 128
    *     log files

@@ -100,7 +100,8 @@ public interface RaftMember extends AutoCloseable {
   List<PeerProgress> progress();
 
   /**
-   * Makes this member step down as leader whenever {@code stalled} returns true. The supplier should return true while the application is unable to turn client requests into proposals.
+   * Makes this member step down as leader whenever {@code stalled} returns true. The supplier
+   * should return true while the application is unable to turn client requests into proposals.
    */
   void stepDownWhile(BooleanSupplier stalled);
 

@@ -33,7 +33,9 @@ public interface RaftStateMachine {
   LogPosition applied() throws IOException;
 
   /**
-   * Returns the log index of the last membership that was stored by {@link #configured}, or -1 if it is unknown. This method is called after {@link #applied}, to detect Raft files that are older than the state machine.
+   * Returns the log index of the last membership that was stored by {@link #configured}, or -1 if
+   * it is unknown. This method is called after {@link #applied}, to detect Raft files that are
+   * older than the state machine.
    */
   default long configuredIndex() {
     return -1;

@@ -43,7 +43,8 @@ class BadDayTest {
   }
 
   /**
-   * The leader's log still works, so proposals are committed, but its state machine doesn't apply them, so it can't report their outcome.
+   * The leader's log still works, so proposals are committed, but its state machine doesn't apply
+   * them, so it can't report their outcome.
    */
   @Test
   void leaderWhoseStateMachineStallsStepsDown() throws Exception {

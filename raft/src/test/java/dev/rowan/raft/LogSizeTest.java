@@ -12,7 +12,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class LogSizeTest {
   /**
-   * Limits with 1 KiB log files. The log reaches its size limit of 256 files long before it reaches the limit on the number of entries.
+   * Limits with 1 KiB log files. The log reaches its size limit of 256 files long before it reaches
+   * the limit on the number of entries.
    */
   private static final RaftConfig.Limits SMALL_FILES =
       new RaftConfig.Limits(1 << 16, 1_000, 1 << 20, 10_000, 5_000, 1 << 10);

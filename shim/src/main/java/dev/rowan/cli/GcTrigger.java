@@ -48,7 +48,8 @@ public final class GcTrigger {
   }
 
   /**
-   * Starts checking the heap periodically. Does nothing unless the JVM runs with G1 and concurrent explicit collections, or with the serial collector in the small memory profile.
+   * Starts checking the heap periodically. Does nothing unless the JVM runs with G1 and concurrent
+   * explicit collections, or with the serial collector in the small memory profile.
    */
   public static void start() {
     for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {

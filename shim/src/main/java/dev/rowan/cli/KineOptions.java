@@ -311,7 +311,8 @@ final class KineOptions {
   }
 
   private void limitRequests(Map<String, String> env) {
-    // With a very small heap, keep etcd's lower default limit, because the server would run out of memory for the copies that it makes of a 3 MiB value.
+    // With a very small heap, keep etcd's lower default limit, because the server would run out of
+    // memory for the copies that it makes of a 3 MiB value.
     if (env.getOrDefault("ETCD_MAX_REQUEST_BYTES", "").isEmpty() && !Memory.isTinyHeap()) {
       put(
           Flag.MAX_REQUEST_BYTES,

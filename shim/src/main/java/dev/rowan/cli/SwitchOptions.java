@@ -24,8 +24,8 @@ final class SwitchOptions {
       """;
 
   /**
-   * How long a switch watches the source by default, to detect clients that bypass the mirror. This covers
-   * three lease renewals, because kube-apiserver renews its lease every ten seconds.
+   * How long a switch watches the source by default, to detect clients that bypass the mirror. This
+   * covers three lease renewals, because kube-apiserver renews its lease every ten seconds.
    */
   private static final Duration OBSERVE = Duration.ofSeconds(30);
 

@@ -77,8 +77,9 @@ public final class Mirror implements Upstream, AutoCloseable {
   private final CallGate leaderGate;
 
   /**
-   * Rejects lease calls that have the require-leader option while the source is unavailable. etcd's client sets that option on renewals. Lease calls don't use {@link #leaderGate}, because they depend only on the source, and not
-   * on the mirror's data.
+   * Rejects lease calls that have the require-leader option while the source is unavailable. etcd's
+   * client sets that option on renewals. Lease calls don't use {@link #leaderGate}, because they
+   * depend only on the source, and not on the mirror's data.
    */
   private final CallGate leaseGate;
 

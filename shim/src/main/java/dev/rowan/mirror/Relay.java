@@ -73,8 +73,9 @@ final class Relay implements AutoCloseable {
   private static final int COMMANDS_MAX = 10_000;
 
   /**
-   * The additional time that a write waits while the store is frozen (read-only) for a rollback to etcd. If
-   * etcd is restored quickly, the write still succeeds. kube-apiserver gives up after 34 s.
+   * The additional time that a write waits while the store is frozen (read-only) for a rollback to
+   * etcd. If etcd is restored quickly, the write still succeeds. kube-apiserver gives up after 34
+   * s.
    */
   private static final Duration FROZEN_WAIT_MAX = Duration.ofSeconds(25);
 
@@ -142,7 +143,8 @@ final class Relay implements AutoCloseable {
     }
 
     /**
-     * Resets the command's deadline to a full request timeout from now, unless the command arrived more than {@link #FROZEN_WAIT_MAX} ago.
+     * Resets the command's deadline to a full request timeout from now, unless the command arrived
+     * more than {@link #FROZEN_WAIT_MAX} ago.
      */
     void extendDeadline() {
       if (!frozenUntil.hasPassed()) {

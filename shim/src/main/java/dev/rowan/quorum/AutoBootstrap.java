@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements {@code --initial-cluster-state=auto} for a member without data. An unresponsive member may belong to an existing cluster, so this member creates a new one only after every other member has
- * responded.
+ * Implements {@code --initial-cluster-state=auto} for a member without data. An unresponsive member
+ * may belong to an existing cluster, so this member creates a new one only after every other member
+ * has responded.
  */
 final class AutoBootstrap {
   private static final Logger LOG = LoggerFactory.getLogger(AutoBootstrap.class);
@@ -35,7 +36,8 @@ final class AutoBootstrap {
   }
 
   /**
-   * Queries the other members until their responses show that this member was added to an existing cluster, or that no cluster exists yet.
+   * Queries the other members until their responses show that this member was added to an existing
+   * cluster, or that no cluster exists yet.
    */
   RaftConfig createOrJoin() throws StartException, InterruptedException {
     checkRefuserIsListed();
@@ -63,7 +65,11 @@ final class AutoBootstrap {
     }
   }
 
-  /** Throws if a member rejected this one at an earlier startup ({@link RefusalRecord}), but is no longer in --initial-cluster. It wouldn't be queried, so this member might create a second cluster. */
+  /**
+   * Throws if a member rejected this one at an earlier startup ({@link RefusalRecord}), but is no
+   * longer in --initial-cluster. It wouldn't be queried, so this member might create a second
+   * cluster.
+   */
   private void checkRefuserIsListed() throws StartException {
     RefusalRecord record = RefusalRecord.of(config);
     String refuser = record.read();
@@ -90,7 +96,9 @@ final class AutoBootstrap {
   }
 
   /**
-   * Returns the Raft configuration for joining an existing cluster to which this member was added. Returns null if no response lists this member, or only as an initial member of the cluster that it would create.
+   * Returns the Raft configuration for joining an existing cluster to which this member was added.
+   * Returns null if no response lists this member, or only as an initial member of the cluster that
+   * it would create.
    */
   private @Nullable RaftConfig joinIfAdded(Map<Member, ClusterInfo> answers) throws StartException {
     StartException mismatch = null;
@@ -119,7 +127,10 @@ final class AutoBootstrap {
     return null;
   }
 
-  /** Returns the members to wait for before creating the cluster: those that didn't respond, that would create a different cluster, or that have restored data but no running cluster yet. */
+  /**
+   * Returns the members to wait for before creating the cluster: those that didn't respond, that
+   * would create a different cluster, or that have restored data but no running cluster yet.
+   */
   private List<String> unconfirmed(Map<Member, ClusterInfo> answers) throws StartException {
     List<String> awaited = new ArrayList<>();
     for (Member other : config.others()) {

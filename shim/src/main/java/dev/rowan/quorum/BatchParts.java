@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An incomplete batch is discarded when another batch starts. It is also discarded on every
  * append, because the log head that it expects is then stale. No append can therefore fall between
- * the entries of a successful batch. If a member stops in the middle of a batch, it can thus replay the whole batch after a restart.
+ * the entries of a successful batch. If a member stops in the middle of a batch, it can thus replay
+ * the whole batch after a restart.
  */
 final class BatchParts {
   private final List<dev.rowan.proto.rowanpb.Batch> parts = new ArrayList<>();

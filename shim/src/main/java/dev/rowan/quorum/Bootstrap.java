@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * waiting for those responses.
  *
  * <p>A member with an empty directory is rejected if the other members know that it has run before
- * ({@link JoinChecks}). With {@code --initial-cluster-state=new}, that check only works while another member is running, as
- * in etcd. A member that a running cluster rejected at an earlier startup ({@link RefusalRecord}) treats {@code new} as {@code
- * auto} ({@link AutoBootstrap}).
+ * ({@link JoinChecks}). With {@code --initial-cluster-state=new}, that check only works while
+ * another member is running, as in etcd. A member that a running cluster rejected at an earlier
+ * startup ({@link RefusalRecord}) treats {@code new} as {@code auto} ({@link AutoBootstrap}).
  */
 public final class Bootstrap {
   private final QuorumConfig config;
@@ -69,7 +69,8 @@ public final class Bootstrap {
     }
 
     /**
-     * Pauses briefly before all members are queried again. Unlike {@link #awaitRetry}, this is for waits that have no time limit.
+     * Pauses briefly before all members are queried again. Unlike {@link #awaitRetry}, this is for
+     * waits that have no time limit.
      *
      * @throws StartException if the process must stop
      */
@@ -80,7 +81,8 @@ public final class Bootstrap {
     }
 
     /**
-     * Answers the queries of other members with an empty member list, until the caller closes the returned object.
+     * Answers the queries of other members with an empty member list, until the caller closes the
+     * returned object.
      */
     default CloseStack announce(RaftConfig self) throws StartException {
       return new CloseStack();

@@ -22,7 +22,8 @@ final class JoinChecks {
   }
 
   /**
-   * Checks the response of a running member. Throws if that member belongs to a different cluster than the one that this member would create, or if it reports that this member has run before.
+   * Checks the response of a running member. Throws if that member belongs to a different cluster
+   * than the one that this member would create, or if it reports that this member has run before.
    */
   void checkMayCreate(Member other, ClusterInfo answer) throws StartException {
     if (answer.clusterId() != config.newClusterId()) {
@@ -42,7 +43,10 @@ final class JoinChecks {
     checkNotStarted(other, answer, config.self().id());
   }
 
-  /** Writes a {@link RefusalRecord} stating that the other member's cluster has rejected this member, and returns the exception to throw. */
+  /**
+   * Writes a {@link RefusalRecord} stating that the other member's cluster has rejected this
+   * member, and returns the exception to throw.
+   */
   StartException refusedBy(Member other, StartException refusal) {
     return RefusalRecord.of(config).write(other, refusal);
   }
@@ -55,7 +59,10 @@ final class JoinChecks {
     }
   }
 
-  /** Returns an error if the member list in the response differs from --initial-cluster, and null otherwise. */
+  /**
+   * Returns an error if the member list in the response differs from --initial-cluster, and null
+   * otherwise.
+   */
   @Nullable StartException disagreement(ClusterInfo answer) {
     // Compare the URLs before the number of members. The number can be misleading, because members
     // that are unnamed or share a name count as one in --initial-cluster.

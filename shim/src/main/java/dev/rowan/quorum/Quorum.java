@@ -59,7 +59,8 @@ public final class Quorum {
   private final QuorumLog log;
 
   /**
-   * Whether the data file contained a store at startup. True until the file has been opened and the answer is known.
+   * Whether the data file contained a store at startup. True until the file has been opened and the
+   * answer is known.
    */
   private volatile boolean hadData = true;
 
@@ -87,7 +88,10 @@ public final class Quorum {
     hadData = !log.machine().head().isFresh();
   }
 
-  /** Returns the response to another member's query for the member list. The has_data field is appended as a second message, because protobuf merges concatenated messages. */
+  /**
+   * Returns the response to another member's query for the member list. The has_data field is
+   * appended as a second message, because protobuf merges concatenated messages.
+   */
   private ByteString describe() {
     return membership
         .toBytes()
@@ -183,7 +187,8 @@ public final class Quorum {
 
   /**
    * Returns the members to use until the cluster has a member list. With --force-new-cluster, this
-   * member is the only one. Otherwise they are the initial members stored in its directory or, failing that, those of --initial-cluster. Either list is used only if it includes this member.
+   * member is the only one. Otherwise they are the initial members stored in its directory or,
+   * failing that, those of --initial-cluster. Either list is used only if it includes this member.
    */
   private static List<Member> initialMembers(
       QuorumConfig config, RaftConfig raft, MemberDirectory directory) {

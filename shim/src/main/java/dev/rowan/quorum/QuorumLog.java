@@ -340,7 +340,8 @@ public final class QuorumLog implements SharedLog {
   @Override
   public boolean idle() throws LogException {
     file.idle();
-    // Return true so that the sequencer calls this method again, because Raft may write to the file without the
+    // Return true so that the sequencer calls this method again, because Raft may write to the file
+    // without the
     // sequencer noticing.
     return true;
   }

@@ -36,7 +36,10 @@ public record RefusalRecord(Path file) {
     }
   }
 
-  /** Durably records that the cluster of the given member has refused this member, and returns the exception to throw. */
+  /**
+   * Durably records that the cluster of the given member has refused this member, and returns the
+   * exception to throw.
+   */
   StartException write(QuorumConfig.Member by, StartException refusal) {
     Path directory = Objects.requireNonNull(file.getParent());
     try {

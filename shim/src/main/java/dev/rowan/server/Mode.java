@@ -33,7 +33,8 @@ interface Mode {
   default void start(CloseStack parts) {}
 
   /**
-   * Returns whether this server was started with --force-new-cluster. If so, any writes that had not been replicated to this server are lost.
+   * Returns whether this server was started with --force-new-cluster. If so, any writes that had
+   * not been replicated to this server are lost.
    */
   default boolean isForced() {
     return false;
@@ -64,7 +65,8 @@ interface Mode {
   }
 
   /**
-   * Returns the gate that lets calls such as Snapshot use the local copy of the store while the quorum has no leader. Returns null if this process has no local copy.
+   * Returns the gate that lets calls such as Snapshot use the local copy of the store while the
+   * quorum has no leader. Returns null if this process has no local copy.
    */
   default @Nullable LeaderlessGate survivorGate(Store store, Host host) {
     return null;

@@ -97,7 +97,8 @@ final class Services {
   /**
    * Creates the service that {@code rowan status} calls.
    *
-   * @param backupMissing whether the store used to have a continuous backup, but this server runs without one
+   * @param backupMissing whether the store used to have a continuous backup, but this server runs
+   *     without one
    */
   ServerServiceDefinition diagnostics(
       Certificates certificates, boolean backupMissing, Clock clock, Executor threads) {

@@ -83,7 +83,8 @@ public final class LostWrites {
    * database may have lost the record of an earlier takeover, along with all later revisions. May
    * be called from any thread.
    *
-   * @return the skipped revisions, or empty if none were skipped or the store has been written to since
+   * @return the skipped revisions, or empty if none were skipped or the store has been written to
+   *     since
    */
   public CompletableFuture<Optional<RevisionSkip>> skipPossibleSwitch() {
     return parts.sequencer.runBetweenBatches(() -> {

@@ -93,7 +93,10 @@ public final class MirrorStore {
     parts.hub.skipTo(compactRevision);
   }
 
-  /** Records that a client has seen a revision that the mirror hasn't copied from its source yet. New watches without a start revision then begin after that revision. */
+  /**
+   * Records that a client has seen a revision that the mirror hasn't copied from its source yet.
+   * New watches without a start revision then begin after that revision.
+   */
   public void recordUncopiedRevision(long revision) {
     parts.hub.beginAfter(revision);
   }

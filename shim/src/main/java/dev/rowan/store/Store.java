@@ -596,8 +596,8 @@ public final class Store implements AutoCloseable {
   }
 
   /**
-   * Returns whether this store or its source accepts writes. The result reflects the log as far
-   * as this instance has read it, so it may be more recent than the {@link #view}.
+   * Returns whether this store or its source accepts writes. The result reflects the log as far as
+   * this instance has read it, so it may be more recent than the {@link #view}.
    */
   public Ownership ownership() {
     return parts.state.ownership().committed().ownership();

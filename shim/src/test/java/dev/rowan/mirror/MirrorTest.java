@@ -549,7 +549,8 @@ class MirrorTest {
   }
 
   /**
-   * Deletes the {@code SourceFingerprint} that identifies the former source, to imitate a switch by an earlier version of Rowan, which stored none.
+   * Deletes the {@code SourceFingerprint} that identifies the former source, to imitate a switch by
+   * an earlier version of Rowan, which stored none.
    */
   private void deleteFingerprint() throws LogException {
     try (RevisionLog log = Endpoint.parse("", directory.resolve("mirror")).open(true)) {

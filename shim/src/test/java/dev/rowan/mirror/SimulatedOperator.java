@@ -71,7 +71,8 @@ final class SimulatedOperator {
   private int nextMember = 3;
 
   /**
-   * The source's revision at the time when a fence (its CORRUPT alarm) was raised again after being disarmed, keyed by the alarm's member id.
+   * The source's revision at the time when a fence (its CORRUPT alarm) was raised again after being
+   * disarmed, keyed by the alarm's member id.
    */
   private final Map<Long, Long> refenced = new ConcurrentHashMap<>();
 

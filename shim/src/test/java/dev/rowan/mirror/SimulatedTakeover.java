@@ -107,7 +107,10 @@ final class SimulatedTakeover implements AutoCloseable {
   /** Whether this run is going to lose the source permanently. */
   final boolean losesSource;
 
-  /** Clients hold the read lock during a call to the source, so that taking the write lock pauses those calls. */
+  /**
+   * Clients hold the read lock during a call to the source, so that taking the write lock pauses
+   * those calls.
+   */
   final ReadWriteLock directCalls = new ReentrantReadWriteLock();
 
   volatile boolean sourceLost;

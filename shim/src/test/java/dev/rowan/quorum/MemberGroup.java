@@ -292,9 +292,7 @@ public final class MemberGroup implements AutoCloseable {
     return running.keySet().stream().filter(id -> id != leader).findFirst().orElseThrow();
   }
 
-  /**
-   * Waits until a member has the given role in the Raft configuration of every running member.
-   */
+  /** Waits until a member has the given role in the Raft configuration of every running member. */
   public void awaitRole(long id, Peer.Role role) {
     await()
         .atMost(WAIT_MAX)

@@ -542,7 +542,8 @@ final class SimulatedQuorum {
     lost.remove(survivor);
     members = new LinkedHashMap<>(Map.of(survivor, true));
     tentativeMembers = members;
-    // Wait for the archive to catch up. The survivor must take over from the archive's previous writer now, because it is no longer allowed to do so after its next restart.
+    // Wait for the archive to catch up. The survivor must take over from the archive's previous
+    // writer now, because it is no longer allowed to do so after its next restart.
     until("the survivor takes a write", () -> client.write(survivor));
     awaitArchive();
     return true;

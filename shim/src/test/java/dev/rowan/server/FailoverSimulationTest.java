@@ -23,8 +23,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs seeded scenarios of failovers, restores, crashes and former primaries that come back online, using complete
- * servers over a simulated database. {@link SimulatedFailovers} lists the invariants.
+ * Runs seeded scenarios of failovers, restores, crashes and former primaries that come back online,
+ * using complete servers over a simulated database. {@link SimulatedFailovers} lists the
+ * invariants.
  *
  * <p>{@code -Drowan.failover.histories} sets the number of scenarios.
  */

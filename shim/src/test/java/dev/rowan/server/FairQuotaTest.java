@@ -32,8 +32,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the fair quota policy's request queueing, its early compaction, and the baseline from which it measures growth. See also {@link
- * FloodSimulationTest}.
+ * Tests the fair quota policy's request queueing, its early compaction, and the baseline from which
+ * it measures growth. See also {@link FloodSimulationTest}.
  */
 final class FairQuotaTest {
   private static final String REPORT = "/registry/example.com/reports/team-a/r";

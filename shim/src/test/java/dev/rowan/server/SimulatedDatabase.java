@@ -116,7 +116,8 @@ final class SimulatedDatabase {
     /**
      * Creates a server with the given states.
      *
-     * @param branch the branch of the {@link Timeline} to continue, or null to start a new one, as a promotion does
+     * @param branch the branch of the {@link Timeline} to continue, or null to start a new one, as
+     *     a promotion does
      */
     private Server(List<Tables> states, String lineage, @Nullable String branch, boolean restored) {
       long number = servers.incrementAndGet();
@@ -187,7 +188,9 @@ final class SimulatedDatabase {
       return tables().lastSkip();
     }
 
-    /** Returns the ids of the meta rows with which Rowan instances have registered in this database. */
+    /**
+     * Returns the ids of the meta rows with which Rowan instances have registered in this database.
+     */
     Set<String> registered() {
       return tables().liveMeta().stream()
           .map(row -> row.id().toStringUtf8())

@@ -52,14 +52,17 @@ import org.jspecify.annotations.Nullable;
  *   <li>A restore is never undone, and a former primary receives no writes.
  * </ol>
  *
- * <p>The clock that times failover recovery advances only when all servers are waiting for it, so the outcome doesn't
- * depend on the speed of the machine.
+ * <p>The clock that times failover recovery advances only when all servers are waiting for it, so
+ * the outcome doesn't depend on the speed of the machine.
  */
 final class SimulatedFailovers implements AutoCloseable {
   private static final int FAULTS = 4;
   private static final Duration REPORT_WAIT = Duration.ofMillis(300);
 
-  /** A server is considered idle once its failover recovery has polled the log this many times without finding a change. */
+  /**
+   * A server is considered idle once its failover recovery has polled the log this many times
+   * without finding a change.
+   */
   private static final int IDLE_INSPECTIONS = 4;
 
   enum Fault {

@@ -212,7 +212,8 @@ final class StoreTest {
                 .filter(thread -> Set.of("rowan-sequencer", "rowan-hub").contains(thread.getName()))
                 .mapToLong(thread -> bean.getThreadInfo(thread.threadId()).getWaitedCount())
                 .sum();
-    // Once the SQLite file needs no more background maintenance, the sequencer waits without a timeout.
+    // Once the SQLite file needs no more background maintenance, the sequencer waits without a
+    // timeout.
     await()
         .until(() ->
             threads.stream()

@@ -11,14 +11,18 @@ public final class Memory {
     return "small".equals(System.getProperty("rowan.profile"));
   }
 
-  /** Returns whether the small profile is in use with a heap below 80 MiB, which the launcher chooses if there is less than 192 MiB of memory. */
+  /**
+   * Returns whether the small profile is in use with a heap below 80 MiB, which the launcher
+   * chooses if there is less than 192 MiB of memory.
+   */
   public static boolean isTinyHeap() {
     return isSmallProfile() && HEAP_BYTES < 80 << 20;
   }
 
   /**
-   * Returns the size limit for a group of rows that is read or written at once: {@code preferredBytes}, or less if the heap is small. The limit is a small fraction of the heap, because drivers and
-   * encoders copy such rows, and several tasks may each hold a group.
+   * Returns the size limit for a group of rows that is read or written at once: {@code
+   * preferredBytes}, or less if the heap is small. The limit is a small fraction of the heap,
+   * because drivers and encoders copy such rows, and several tasks may each hold a group.
    */
   public static long chunkBytes(long preferredBytes) {
     return Math.min(preferredBytes, Math.max(1 << 20, HEAP_BYTES / 32));

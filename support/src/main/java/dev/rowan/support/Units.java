@@ -18,8 +18,8 @@ public final class Units {
   }
 
   /**
-   * Formats a duration in the largest unit that gives a value of at least 2, such as "90 seconds" or "3
-   * days".
+   * Formats a duration in the largest unit that gives a value of at least 2, such as "90 seconds"
+   * or "3 days".
    */
   public static String time(Duration time) {
     if (time.toDays() >= 2) {

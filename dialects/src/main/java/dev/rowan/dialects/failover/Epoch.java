@@ -6,7 +6,9 @@ import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meta row that records the database timeline on which a store accepts writes. If the database's current timeline differs from the recorded one, the row was replicated from another server or restored from a backup.
+ * The meta row that records the database timeline on which a store accepts writes. If the
+ * database's current timeline differs from the recorded one, the row was replicated from another
+ * server or restored from a backup.
  *
  * @param number starts at 1, and increases with each timeline change
  */

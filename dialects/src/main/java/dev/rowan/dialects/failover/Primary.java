@@ -5,7 +5,8 @@ package dev.rowan.dialects.failover;
  *
  * @param fingerprint identifies the server, and is cheap enough to compare in every statement. A
  *     restart may change it. {@link #ANY} if all reachable servers have the same commits
- * @param restored whether the server has a point-in-time recovery target, which indicates that an operator restored it
+ * @param restored whether the server has a point-in-time recovery target, which indicates that an
+ *     operator restored it
  */
 public record Primary(long fingerprint, Timeline timeline, boolean restored) {
   /** The fingerprint that matches every server. */

@@ -21,7 +21,8 @@ public final class Exclusions {
   public static void begin(Connection connection, Sql sql, List<ByteString> excluded)
       throws SQLException {
     sql.update(connection, RenderedStatement.SETTLE_HISTORY);
-    // If a prefix is no longer excluded, the history is complete only from the compact revision onwards, because the earlier rows of that prefix's keys are missing.
+    // If a prefix is no longer excluded, the history is complete only from the compact revision
+    // onwards, because the earlier rows of that prefix's keys are missing.
     if (excludeMore(stored(connection, sql), excluded)) {
       sql.update(connection, RenderedStatement.RESTART_HISTORY);
     }

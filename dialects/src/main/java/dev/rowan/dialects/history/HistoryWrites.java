@@ -53,9 +53,9 @@ import org.slf4j.LoggerFactory;
  * Builds the statements that write the history. Values are inlined, so that one round trip can
  * carry several statements. Thread safe.
  *
- * <p>Each transaction first updates the single row of {@code history_state}, which makes concurrent transactions wait. In
- * this example, the log was compacted at revision 45, and then pruned up to revision 40 by an
- * instance that retains no history:
+ * <p>Each transaction first updates the single row of {@code history_state}, which makes concurrent
+ * transactions wait. In this example, the log was compacted at revision 45, and then pruned up to
+ * revision 40 by an instance that retains no history:
  *
  * <pre>
  * complete_from 10, pruned_revision 30    before: an instance with a history last pruned the log
@@ -143,7 +143,8 @@ public final class HistoryWrites {
 
   /**
    * Returns a statement that adds the given number of key and value bytes to the size of the
-   * history. With 0, the statement only locks the row of {@code history_state}, so that other transactions wait.
+   * history. With 0, the statement only locks the row of {@code history_state}, so that other
+   * transactions wait.
    */
   public String countBytes(long bytes) {
     return queries.inlined(addBytes(inline(bytes)));

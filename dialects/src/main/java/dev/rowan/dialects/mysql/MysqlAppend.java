@@ -178,9 +178,11 @@ final class MysqlAppend {
   }
 
   /**
-   * Reads the tokens at the batch's expected position and the next one, to find out why the batch was rejected.
+   * Reads the tokens at the batch's expected position and the next one, to find out why the batch
+   * was rejected.
    *
-   * @throws LogException.Unavailable if the server is read-only. The result would then be inconclusive, because the next primary may not have the batch
+   * @throws LogException.Unavailable if the server is read-only. The result would then be
+   *     inconclusive, because the next primary may not have the batch
    */
   static AppendConflict verdict(Connection connection, Batch batch)
       throws SQLException, LogException.Unavailable {
@@ -210,9 +212,9 @@ final class MysqlAppend {
   }
 
   /**
-   * Returns statements that delete the given rows, and the heads and meta row tombstones of old batches. The position that
-   * separates old batches from recent ones is read beforehand, because a subquery in the DELETE
-   * would take locks that block appends.
+   * Returns statements that delete the given rows, and the heads and meta row tombstones of old
+   * batches. The position that separates old batches from recent ones is read beforehand, because a
+   * subquery in the DELETE would take locks that block appends.
    */
   static List<String> pruning(Snapshot now, long[] ids) {
     long forgotten =

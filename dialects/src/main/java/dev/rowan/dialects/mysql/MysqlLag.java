@@ -28,7 +28,8 @@ final class MysqlLag {
   static final Duration LAG_MAX = Duration.ofMinutes(5);
 
   /**
-   * If two checks are further apart than this, the timers for {@link #STALL_TIMEOUT} and {@link #LAG_MAX} are reset.
+   * If two checks are further apart than this, the timers for {@link #STALL_TIMEOUT} and {@link
+   * #LAG_MAX} are reset.
    */
   private static final Duration CHECK_INTERVAL_MAX = Duration.ofSeconds(5);
 

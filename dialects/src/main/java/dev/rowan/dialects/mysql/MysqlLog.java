@@ -146,7 +146,8 @@ final class MysqlLog extends ServerLog {
   }
 
   /**
-   * {@inheritDoc} Also checks the timeline, because the server's fingerprint stays the same if the tables are recreated or the connection reaches a different cluster.
+   * {@inheritDoc} Also checks the timeline, because the server's fingerprint stays the same if the
+   * tables are recreated or the connection reaches a different cluster.
    */
   @Override
   protected List<InstanceRow> announce(Connection connection, InstanceRow self)

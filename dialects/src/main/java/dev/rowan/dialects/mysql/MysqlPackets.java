@@ -49,7 +49,8 @@ final class MysqlPackets {
   private static final String NO_LIMIT = "/*M!100601 SET STATEMENT max_statement_time = 0 FOR */ ";
 
   /**
-   * The size of the driver's buffer, which grows directly to 16 MiB if a packet doesn't fit. The driver reserves twice the size of each value that it adds to the packet.
+   * The size of the driver's buffer, which grows directly to 16 MiB if a packet doesn't fit. The
+   * driver reserves twice the size of each value that it adds to the packet.
    */
   private static final int DRIVER_BUFFER_BYTES = 1 << 20;
 

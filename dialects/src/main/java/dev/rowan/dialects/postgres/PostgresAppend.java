@@ -115,9 +115,9 @@ final class PostgresAppend {
           + " ORDER BY position DESC LIMIT 1";
 
   /**
-   * The pruning statement. Its parameters are the highest pruned revision, the number of batches whose heads are retained, the row ids,
-   * and the row limit (twice). With a join, or without the lower bound on the meta rows, the
-   * planner would scan whole tables.
+   * The pruning statement. Its parameters are the highest pruned revision, the number of batches
+   * whose heads are retained, the row ids, and the row limit (twice). With a join, or without the
+   * lower bound on the meta rows, the planner would scan whole tables.
    */
   private static final String PRUNE_TEMPLATE =
       """

@@ -169,7 +169,8 @@ final class PostgresLog extends ServerLog {
   @Override
   protected void prune(Connection connection, long[] ids, HistoryStatements before)
       throws SQLException, LogException {
-    // Read the head to verify that no failover has occurred, because a new primary may still need these rows.
+    // Read the head to verify that no failover has occurred, because a new primary may still need
+    // these rows.
     var _ = reads.head(connection);
     List<String> all = new ArrayList<>(before.of(null));
     if (all.isEmpty()) {

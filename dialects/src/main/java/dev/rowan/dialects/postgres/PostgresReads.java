@@ -79,8 +79,8 @@ final class PostgresReads extends ServerReads {
   }
 
   /**
-   * Reads the head and the pruning progress from the first eight columns of {@link #HEAD_AND_ROLE}, which start at column
-   * {@code first} of the result.
+   * Reads the head and the pruning progress from the first eight columns of {@link #HEAD_AND_ROLE},
+   * which start at column {@code first} of the result.
    */
   static Snapshot snapshotOfPrimary(
       ResultSet result, int first, @Nullable Long tokenThere, long fingerprint)

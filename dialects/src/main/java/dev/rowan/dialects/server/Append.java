@@ -9,7 +9,8 @@ import java.util.List;
 /**
  * A transaction that appends to the log on a database server.
  *
- * @param batch the batch to append. When several lost batches are appended again after a failover, it has the first batch's head and the rows of all batches
+ * @param batch the batch to append. When several lost batches are appended again after a failover,
+ *     it has the first batch's head and the rows of all batches
  * @param laterHeads the heads of the remaining batches in that case, and otherwise empty
  * @param skipsRevisions whether the batch advances the revision without adding rows
  * @param fingerprint the fingerprint of the only server that may accept the append; see {@link

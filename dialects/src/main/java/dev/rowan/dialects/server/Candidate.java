@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param epoch the store's epoch, or null if the server has no store or only a store from an
  *     earlier version
  * @param heartbeat the latest heartbeat of any instance, or null if there is none
- * @param numbered whether every promotion increases the timeline's {@code branch}, as it does with PostgreSQL's timeline ID
+ * @param numbered whether every promotion increases the timeline's {@code branch}, as it does with
+ *     PostgreSQL's timeline ID
  */
 public record Candidate(
     Primary primary,
@@ -132,7 +133,9 @@ public record Candidate(
   }
 
   /**
-   * Returns whether this server still replicates from {@code source}, by comparing the latest instance heartbeat stored on each. A promoted replica no longer receives the heartbeats written to {@code source}. Both timestamps come from that server's clock.
+   * Returns whether this server still replicates from {@code source}, by comparing the latest
+   * instance heartbeat stored on each. A promoted replica no longer receives the heartbeats written
+   * to {@code source}. Both timestamps come from that server's clock.
    */
   private boolean replicatesFrom(Candidate source) {
     return source.heartbeat == null

@@ -68,8 +68,8 @@ public final class Hosts implements AutoCloseable {
   private final Map<Address, Connection> probes = new ConcurrentHashMap<>();
 
   /**
-   * The queries that ask the other servers whether they accept writes, kept until their results are read. Accessed only by the
-   * periodic check.
+   * The queries that ask the other servers whether they accept writes, kept until their results are
+   * read. Accessed only by the periodic check.
    */
   private final Map<Address, CompletableFuture<Boolean>> probing = new HashMap<>();
 
@@ -114,7 +114,8 @@ public final class Hosts implements AutoCloseable {
   /**
    * A host as named in the endpoint, and one of its IP addresses if it has any.
    *
-   * @param owner identifies the {@link Hosts} object, so that stores in the same process don't close each other's sockets
+   * @param owner identifies the {@link Hosts} object, so that stores in the same process don't
+   *     close each other's sockets
    */
   public record Address(String host, @Nullable InetAddress ip, UUID owner) {
     /** Returns the group name of the {@link AddressedSocket}s that connect to this address. */

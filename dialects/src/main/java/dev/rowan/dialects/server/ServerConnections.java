@@ -57,7 +57,8 @@ public abstract class ServerConnections implements AutoCloseable {
       new AtomicLong(System.nanoTime() - RENEWAL_PAUSE.toNanos());
 
   /**
-   * Limits the number of concurrent long-running calls so that one connection always remains for requests.
+   * Limits the number of concurrent long-running calls so that one connection always remains for
+   * requests.
    */
   private final Semaphore longCallPermits;
 

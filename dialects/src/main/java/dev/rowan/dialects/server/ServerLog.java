@@ -58,7 +58,8 @@ public abstract class ServerLog implements FailoverLog {
   private static final long TRIM_EVERY = 1024;
 
   /**
-   * The number of log positions that each periodic cleanup of notices covers. It exceeds {@link #TRIM_EVERY}, so that a cleanup also deletes the notices that a missed cleanup left behind.
+   * The number of log positions that each periodic cleanup of notices covers. It exceeds {@link
+   * #TRIM_EVERY}, so that a cleanup also deletes the notices that a missed cleanup left behind.
    */
   private static final long NOTICES_TRIMMED = 8 * TRIM_EVERY;
 

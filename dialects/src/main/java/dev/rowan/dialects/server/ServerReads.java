@@ -113,8 +113,8 @@ public abstract class ServerReads {
   }
 
   /**
-   * Reads a {@link Snapshot} from the columns of {@link #HEAD}, which start at column {@code first} of the
-   * result.
+   * Reads a {@link Snapshot} from the columns of {@link #HEAD}, which start at column {@code first}
+   * of the result.
    */
   protected static Snapshot snapshot(
       ResultSet result, int first, @Nullable Long tokenAtPosition, long fingerprint)

@@ -115,7 +115,8 @@ public final class Queries {
 
   /**
    * Updates the history's state when rows up to a revision are removed from the log. If some
-   * earlier pruning wasn't recorded in that state, the history has a gap and is complete only from the compact revision onwards.
+   * earlier pruning wasn't recorded in that state, the history has a gap and is complete only from
+   * the compact revision onwards.
    *
    * @param pruned the log's pruned revision before this removal
    */

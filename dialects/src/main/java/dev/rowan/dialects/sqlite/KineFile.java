@@ -74,7 +74,8 @@ public final class KineFile {
   private final Runnable afterStep;
 
   /**
-   * Confirms that the reason for changing the files still applies, since another Rowan process may have changed them first. It runs once the file locks are held.
+   * Confirms that the reason for changing the files still applies, since another Rowan process may
+   * have changed them first. It runs once the file locks are held.
    */
   public interface Check {
     boolean passes() throws LogException;
@@ -216,8 +217,8 @@ public final class KineFile {
    * Preserves kine's file under another name, and replaces it with the staging file.
    *
    * @param link whether the store must remain reachable under the staging file's name
-   * @return false if {@code check} fails or kine has written in the meantime, in which case nothing was
-   *     moved
+   * @return false if {@code check} fails or kine has written in the meantime, in which case nothing
+   *     was moved
    * @throws LogException if another process has one of the files open, or a step fails. The data in
    *     both files remains intact
    */

@@ -5,8 +5,8 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.history.QueriedHistory;
 
 /**
- * The history stored in a quorum member's file. Each member moves and expires its own rows. Replacing
- * the file with a copy from another member also replaces the history.
+ * The history stored in a quorum member's file. Each member moves and expires its own rows.
+ * Replacing the file with a copy from another member also replaces the history.
  */
 public final class MemberHistory extends QueriedHistory {
   private final MemberFile file;
@@ -14,7 +14,8 @@ public final class MemberHistory extends QueriedHistory {
   private final FileReads reads;
 
   /**
-   * Moves rows as described in {@link History#move}. The call goes through the member's Raft state machine, which must drop the moved rows from its cache of recent batches.
+   * Moves rows as described in {@link History#move}. The call goes through the member's Raft state
+   * machine, which must drop the moved rows from its cache of recent batches.
    */
   public interface Move {
     int move(long[] ids, long[] ends) throws LogException;

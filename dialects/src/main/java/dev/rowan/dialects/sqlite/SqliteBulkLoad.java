@@ -33,7 +33,8 @@ final class SqliteBulkLoad implements BulkLoad {
    * Starts a bulk load on top of {@code base}.
    *
    * @param token the token of the resulting head
-   * @param note a quorum member's Raft progress, to be stored with that head; empty if there is none
+   * @param note a quorum member's Raft progress, to be stored with that head; empty if there is
+   *     none
    * @param ended receives the new head, or null if the bulk load was closed before it finished
    */
   SqliteBulkLoad(

@@ -148,7 +148,8 @@ public final class SqliteLog implements RewindableLog {
    * Starts a bulk load into a new, empty log.
    *
    * @param token the token of the resulting head
-   * @param note a quorum member's Raft progress, to be stored with that head; empty if there is none
+   * @param note a quorum member's Raft progress, to be stored with that head; empty if there is
+   *     none
    */
   BulkLoad beginBulkLoad(long token, ByteString note) throws LogException {
     Head fresh = head();

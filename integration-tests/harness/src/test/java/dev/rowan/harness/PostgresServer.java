@@ -54,7 +54,8 @@ public final class PostgresServer implements DatabaseServer {
             "synchronous_commit=off",
             "full_page_writes=off",
             "wal_init_zero=off",
-            // With the default autovacuum_naptime, autovacuum would visit the database of every finished test
+            // With the default autovacuum_naptime, autovacuum would visit the database of every
+            // finished test
             // once a minute.
             "autovacuum_naptime=1d",
             "max_connections=300");

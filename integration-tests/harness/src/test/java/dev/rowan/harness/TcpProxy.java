@@ -23,7 +23,9 @@ import java.util.function.IntConsumer;
  */
 public final class TcpProxy implements AutoCloseable {
   /**
-   * The offset of the connecting member's ID in its first frame. It follows the frame's header, the protocol's magic number and the cluster ID. The ID is absent if the caller only asks for the member's identity.
+   * The offset of the connecting member's ID in its first frame. It follows the frame's header, the
+   * protocol's magic number and the cluster ID. The ID is absent if the caller only asks for the
+   * member's identity.
    */
   private static final int CALLER_OFFSET = 4 + 1 + 3 * 8;
 

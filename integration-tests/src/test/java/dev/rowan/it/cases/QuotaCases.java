@@ -87,7 +87,9 @@ public final class QuotaCases {
   }
 
   /**
-   * Fills the rest of the quota with large values, and disarms the alarm. Each put follows a defragmentation, which makes Rowan measure the store's size again. Between measurements, Rowan may count a commit twice and reject a put that would fit.
+   * Fills the rest of the quota with large values, and disarms the alarm. Each put follows a
+   * defragmentation, which makes Rowan measure the store's size again. Between measurements, Rowan
+   * may count a commit twice and reject a put that would fit.
    */
   private static void topUp(Side s) {
     for (int i = 0; i < PUTS_MAX; i++) {

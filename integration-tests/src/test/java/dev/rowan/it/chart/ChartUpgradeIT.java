@@ -34,7 +34,8 @@ final class ChartUpgradeIT {
 
   @BeforeAll
   static void start() throws Exception {
-    // The tests' kube-apiserver is built without a version number, so the chart's kubeVersion requirement is removed.
+    // The tests' kube-apiserver is built without a version number, so the chart's kubeVersion
+    // requirement is removed.
     var _ = Exec.output("cp", "-rT", Chart.DIRECTORY.toString(), chart.toString());
     var _ = Exec.output("sed", "-i", "/^kubeVersion:/d", chart.resolve("Chart.yaml").toString());
     store = Embedded.overSqlite();
@@ -158,7 +159,10 @@ final class ChartUpgradeIT {
         .isEqualTo(200);
   }
 
-  /** Applies the output of {@code helm template}, as Argo CD does. The chart then can't look up the installed release, so Kubernetes itself must reject the change. */
+  /**
+   * Applies the output of {@code helm template}, as Argo CD does. The chart then can't look up the
+   * installed release, so Kubernetes itself must reject the change.
+   */
   @Test
   void kubernetesRejectsChangeOfModeThatWasRenderedWithoutCluster() throws Exception {
     String path =

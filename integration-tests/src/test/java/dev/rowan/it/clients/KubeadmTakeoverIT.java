@@ -40,7 +40,8 @@ final class KubeadmTakeoverIT {
   private static final int APISERVERS = 2;
 
   /**
-   * The prefix of this test's loopback addresses. It is derived from a port number that no other test gets, so concurrent tests use different addresses.
+   * The prefix of this test's loopback addresses. It is derived from a port number that no other
+   * test gets, so concurrent tests use different addresses.
    */
   private final String network = network(Ports.free());
 

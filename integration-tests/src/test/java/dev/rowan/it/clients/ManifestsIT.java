@@ -113,8 +113,8 @@ final class ManifestsIT {
   }
 
   /**
-   * Writes a key, and returns whether the history's timestamp for that write is later than the given time. The
-   * history stores only one timestamp per second.
+   * Writes a key, and returns whether the history's timestamp for that write is later than the
+   * given time. The history stores only one timestamp per second.
    */
   private static boolean isAfter(Instant pointInTime, Server server, Client client) {
     String value = "written at " + System.nanoTime();

@@ -72,7 +72,8 @@ public abstract class ConformanceContract {
       List.of(FreshCases.cases(), HashCases.cases(), MaintenanceCases.freshCases());
 
   /**
-   * The minimum revision of a store that several cases share. It is high, so that {@link Renderer} can tell revisions from the other numbers in a request.
+   * The minimum revision of a store that several cases share. It is high, so that {@link Renderer}
+   * can tell revisions from the other numbers in a request.
    */
   private static final int FIRST_REVISION = Renderer.RELATIVE_MIN;
 

@@ -157,7 +157,8 @@ final class Renderer {
               .toList();
       LeaseTimeToLiveResponse.Builder sorted = ttl.toBuilder().clearKeys().addAllKeys(keys);
       long granted = ttl.getGrantedTTL();
-      // The tolerance grows with the TTL, because the random request sequences use very long leases and may run for minutes on a busy machine.
+      // The tolerance grows with the TTL, because the random request sequences use very long leases
+      // and may run for minutes on a busy machine.
       boolean fresh =
           ttl.getTTL() >= 0
               && ttl.getTTL() < granted

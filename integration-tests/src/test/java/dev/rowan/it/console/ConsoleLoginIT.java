@@ -24,7 +24,8 @@ class ConsoleLoginIT {
   private static final String PASSWORD = "open sesame";
 
   /**
-   * Adds root and alice, and enables authentication. Alice may read only the keys under /config/public/, which are just part of the prefix /config/.
+   * Adds root and alice, and enables authentication. Alice may read only the keys under
+   * /config/public/, which are just part of the prefix /config/.
    */
   private static void addUsers(Client client) {
     var auth = AuthGrpc.newBlockingStub(client.channel());

@@ -233,8 +233,8 @@ class ConsoleObjectIT extends OpenConsole {
   }
 
   /**
-   * The id in this value is too large for JavaScript to represent exactly, so the console must keep it
-   * as text.
+   * The id in this value is too large for JavaScript to represent exactly, so the console must keep
+   * it as text.
    */
   @Test
   void largeNumbersInJsonKeepTheirPrecision() {

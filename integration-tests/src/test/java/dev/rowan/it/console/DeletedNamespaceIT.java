@@ -92,7 +92,8 @@ class DeletedNamespaceIT {
   }
 
   /**
-   * Creates a namespace, deletes it and compacts the store. Returns the last revision before any of the namespace's objects were deleted.
+   * Creates a namespace, deletes it and compacts the store. Returns the last revision before any of
+   * the namespace's objects were deleted.
    */
   private static long deleteShopAndCompact(Client client) {
     SampleObjects shop = new SampleObjects(client);

@@ -38,7 +38,8 @@ abstract class DatabaseFaultsContract {
   private static final LeaseGrantRequest TTL = LeaseGrantRequest.newBuilder().setTTL(9).build();
 
   /**
-   * The request for a lease that serves as a timer: the test ends the database outage when this lease expires. A separate, healthy store grants it, and its TTL is longer than {@link #TTL}.
+   * The request for a lease that serves as a timer: the test ends the database outage when this
+   * lease expires. A separate, healthy store grants it, and its TTL is longer than {@link #TTL}.
    */
   private static final LeaseGrantRequest WITNESS_TTL =
       LeaseGrantRequest.newBuilder().setTTL(11).build();

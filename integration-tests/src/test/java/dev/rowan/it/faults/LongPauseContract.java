@@ -18,7 +18,9 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /**
- * Suspends one of three instances (SIGSTOP) under load, and resumes it later. The pause is long enough for the instance's database locks to time out, and for the other instances to consider it dead.
+ * Suspends one of three instances (SIGSTOP) under load, and resumes it later. The pause is long
+ * enough for the instance's database locks to time out, and for the other instances to consider it
+ * dead.
  */
 abstract class LongPauseContract {
   /** The length of the pause. Set {@code -Drowan.pause.seconds=60} for a longer one. */

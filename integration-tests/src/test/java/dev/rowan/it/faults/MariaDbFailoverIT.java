@@ -85,7 +85,8 @@ final class MariaDbFailoverIT extends FailoverContract {
 
   /**
    * After a table is recreated, Rowan can't rule out that another database host served the store in
-   * the meantime, and that the writes on that host were lost. The revision must therefore be bumped.
+   * the meantime, and that the writes on that host were lost. The revision must therefore be
+   * bumped.
    */
   @Test
   void revisionIsBumpedAfterTableIsRecreatedWithSameData() throws Exception {

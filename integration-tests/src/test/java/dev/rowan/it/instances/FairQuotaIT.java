@@ -78,7 +78,8 @@ final class FairQuotaIT {
 
       compact(client);
 
-      // An instance that isn't the leader normally waits a minute for the leader to prune compacted revisions. This one doesn't wait, because the prefix is close to its quota.
+      // An instance that isn't the leader normally waits a minute for the leader to prune compacted
+      // revisions. This one doesn't wait, because the prefix is close to its quota.
       put(other, LEASE, "renewed");
       await().atMost(Duration.ofSeconds(45)).until(() -> oldBytes(other) == 0);
       put(other, REPORTS + 0, report(false));

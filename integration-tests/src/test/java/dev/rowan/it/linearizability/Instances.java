@@ -16,8 +16,8 @@ final class Instances {
   private Instances() {}
 
   /**
-   * Starts the instances on a newly started database server. Closing the returned {@link Subject} also
-   * stops the database server.
+   * Starts the instances on a newly started database server. Closing the returned {@link Subject}
+   * also stops the database server.
    */
   static Subject over(DatabaseServer database) {
     String endpoint = database.newDatabase();

@@ -29,8 +29,8 @@ final class LeaseHolder implements AutoCloseable {
   private static final Duration CALL_MAX = Duration.ofSeconds(2);
 
   /**
-   * How long to wait for a lease to expire. It allows for many leader changes, each of which resets the
-   * TTL.
+   * How long to wait for a lease to expire. It allows for many leader changes, each of which resets
+   * the TTL.
    */
   private static final Duration EXPIRY_MAX = Duration.ofSeconds(90);
 

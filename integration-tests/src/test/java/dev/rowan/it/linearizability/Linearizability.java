@@ -26,10 +26,12 @@ import java.util.stream.Collectors;
  *   <li>The log contains the events that a watcher of all keys received. For each write, the {@link
  *       Model} must produce the same events and the same response from the preceding state.
  *   <li>For every other operation, the model must produce the same response at that revision.
- *   <li>No operation is placed before an operation that had already finished when it started. Nor is it placed before an event that a watcher had already received. A serializable read may be stale, but must not precede the earlier responses of its own instance.
- *   <li>Each revision that no acknowledged write explains must match a write with an unknown outcome that started before any
- *       client saw the revision ({@link Claims}). Each such write matches at most one revision.
- *       Unmatched writes are considered not to have happened.
+ *   <li>No operation is placed before an operation that had already finished when it started. Nor
+ *       is it placed before an event that a watcher had already received. A serializable read may
+ *       be stale, but must not precede the earlier responses of its own instance.
+ *   <li>Each revision that no acknowledged write explains must match a write with an unknown
+ *       outcome that started before any client saw the revision ({@link Claims}). Each such write
+ *       matches at most one revision. Unmatched writes are considered not to have happened.
  * </ol>
  *
  * <pre>
@@ -46,7 +48,8 @@ import java.util.stream.Collectors;
  *     position 7  get a=2 (client 1): correct for revision 3.
  * </pre>
  *
- * <p>A run without violations is linearizable, because a valid order exists. A run with a violation is not, because no other order is possible. Lease operations are the only ones without revisions.
+ * <p>A run without violations is linearizable, because a valid order exists. A run with a violation
+ * is not, because no other order is possible. Lease operations are the only ones without revisions.
  * {@link LeaseRules} checks them, using the fact that each lease id is granted only once.
  */
 final class Linearizability {

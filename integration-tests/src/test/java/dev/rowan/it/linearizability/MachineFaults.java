@@ -33,7 +33,9 @@ final class MachineFaults {
   /** The duration of a disk hang, which exceeds the election timeout. */
   private static final Duration HANG = Duration.ofSeconds(3);
 
-  /** How long to wait for a member's first delayed fsync, which shows that the fault is in effect. */
+  /**
+   * How long to wait for a member's first delayed fsync, which shows that the fault is in effect.
+   */
   private static final Duration FSYNC_WAIT_MAX = Duration.ofSeconds(20);
 
   private final Path directory = Server.newDirectory("dials");

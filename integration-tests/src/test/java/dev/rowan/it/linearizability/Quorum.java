@@ -108,7 +108,8 @@ final class Quorum implements AutoCloseable {
   }
 
   /**
-   * Returns a {@link Subject} that consists of the members and the given faults. Closing it closes this quorum.
+   * Returns a {@link Subject} that consists of the members and the given faults. Closing it closes
+   * this quorum.
    */
   Subject subject(List<Fault> faults) {
     return new Subject(instances, faults, this::close);

@@ -40,8 +40,8 @@ final class RandomRun {
   private static final Duration OVERTIME_MAX = Duration.ofMinutes(5);
 
   /**
-   * The number of responses that a run needs for each second of its requested duration. On a slow machine, the run is
-   * extended until it has enough responses.
+   * The number of responses that a run needs for each second of its requested duration. On a slow
+   * machine, the run is extended until it has enough responses.
    */
   private static final int RESPONSES_PER_SECOND_MIN = 5;
 

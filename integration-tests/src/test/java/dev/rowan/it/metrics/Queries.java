@@ -113,8 +113,8 @@ final class Queries {
   }
 
   /**
-   * Returns whether the metric is exported only by a mirror, for a key owner's quota, or for a TLS certificate. {@link MetricsIT} checks
-   * such metrics on a separate server.
+   * Returns whether the metric is exported only by a mirror, for a key owner's quota, or for a TLS
+   * certificate. {@link MetricsIT} checks such metrics on a separate server.
    */
   static boolean isConditional(String text) {
     return isMirrorMetric(text) || isQuotaOwnerMetric(text) || isCertificateMetric(text);

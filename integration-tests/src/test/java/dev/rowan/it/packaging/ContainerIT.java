@@ -19,7 +19,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Runs the image under Podman and runc, with a read-only root, a memory limit and no network. The test prints the commands that it runs, with their output.
+ * Runs the image under Podman and runc, with a read-only root, a memory limit and no network. The
+ * test prints the commands that it runs, with their output.
  */
 @Suite.Packages
 final class ContainerIT {
@@ -99,7 +100,9 @@ final class ContainerIT {
         "exec", NAME, "sh", "-c", "etcdctl --command-timeout=30s --dial-timeout=30s " + command);
   }
 
-  /** The second case uses an arbitrary user ID that isn't defined in the image, as OpenShift does. */
+  /**
+   * The second case uses an arbitrary user ID that isn't defined in the image, as OpenShift does.
+   */
   @ParameterizedTest
   @CsvSource({"256m, 65532, small", "1g, 1000680000, default"})
   void dataSurvivesReplacementOfContainer(String memory, String user, String profile) {

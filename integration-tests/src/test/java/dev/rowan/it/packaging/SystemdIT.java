@@ -14,7 +14,8 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs the manual's commands on a Debian system with a real systemd, and prints each command with its output.
+ * Runs the manual's commands on a Debian system with a real systemd, and prints each command with
+ * its output.
  */
 @Suite.Packages
 final class SystemdIT {
@@ -85,7 +86,8 @@ final class SystemdIT {
   private static void backUp(SystemdMachine machine) throws IOException {
     machine.run(
         "openssl rand -base64 32 >backup.key; echo ETCD_BACKUP_URL=file:///var/lib/rowan-backup/archive >>/etc/rowan/rowan.env");
-    // Uncomment the settings in the systemd drop-in, as its instructions require for backing up to a directory.
+    // Uncomment the settings in the systemd drop-in, as its instructions require for backing up to
+    // a directory.
     machine.run(
         commands("backup.md", "systemd and Helm")
             .replace(
@@ -131,7 +133,8 @@ final class SystemdIT {
   @Test
   void serviceDoesNotStartWithoutItsDisk() throws IOException {
     try (SystemdMachine machine = new SystemdMachine(Packages.debian())) {
-      // A bind mount simulates the disk. It can be mounted only while the file /root/present exists.
+      // A bind mount simulates the disk. It can be mounted only while the file /root/present
+      // exists.
       machine.run(
           """
           mkdir /disk; touch present

@@ -233,7 +233,8 @@ final class MemberDamageIT {
     List<Integer> others = List.of((damaged + 1) % 3, (damaged + 2) % 3);
     others.forEach(group::kill);
     try {
-      // This file records that the cluster rejected the member above. If it remained, the member would wait for its peers instead of exiting.
+      // This file records that the cluster rejected the member above. If it remained, the member
+      // would wait for its peers instead of exiting.
       Files.delete(data().resolve("refused-by-cluster"));
       assertThat(startupError()).contains("is missing, though its state is at entry", REMEDY);
     } finally {

@@ -17,7 +17,10 @@ import java.util.List;
  * are valid, but every kind of invalid request occurs occasionally. Not thread-safe.
  */
 final class RequestGenerator {
-  /** There must be at most twelve keys, because with more keys etcd's sort is no longer stable, and may reorder keys that compare as equal. */
+  /**
+   * There must be at most twelve keys, because with more keys etcd's sort is no longer stable, and
+   * may reorder keys that compare as equal.
+   */
   private static final List<String> KEYS =
       List.of(
           "\0", "a", "a\0", "a\u00ff", "ab", "b", "b\0\0", "c", "\u00fe", "\u00ff", "\u00ff\u00ff");

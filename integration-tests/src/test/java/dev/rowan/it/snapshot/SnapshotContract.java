@@ -154,7 +154,8 @@ abstract class SnapshotContract {
   }
 
   /**
-   * T-4: a restored store keeps its revision even if all keys have been deleted and compacted, in which case no readable row records that revision.
+   * T-4: a restored store keeps its revision even if all keys have been deleted and compacted, in
+   * which case no readable row records that revision.
    */
   @Test
   void storeWithoutLiveKeysKeepsItsRevision() {

@@ -105,7 +105,8 @@ final class StoredFormatsIT {
         Embedded.over(
             "sqlite://" + directory.resolve("rowan.db"), "--follow=" + Members.url(Ports.free()))) {
       // The old format doesn't record the source's members, so Rowan can't verify that all of them
-      // are stopped. A refused connection to one URL doesn't prove that, so --assume-stopped is needed.
+      // are stopped. A refused connection to one URL doesn't prove that, so --assume-stopped is
+      // needed.
       assertThat(Embedded.output("switch", "--force", "--assume-stopped", endpoints(server)))
           .contains("Rowan owns the store, since revision 3");
       assertThat(Tools.etcdctl(server, "get", "/registry/a")).isEqualTo("/registry/a\nfirst\n");

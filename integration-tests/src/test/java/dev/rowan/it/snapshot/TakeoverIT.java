@@ -97,7 +97,8 @@ final class TakeoverIT {
   }
 
   /**
-   * Two instances mirror the same source. While one of them is still verifying a large deletion, the other commits that deletion and the writes that follow it.
+   * Two instances mirror the same source. While one of them is still verifying a large deletion,
+   * the other commits that deletion and the writes that follow it.
    */
   @Test
   void mirrorInstancesKeepServingAfterLargeDeleteUnderLoad() {

@@ -228,7 +228,8 @@ abstract class TlsTableContract {
   }
 
   /**
-   * Starts a member whose host names contain underscores. Its advertised peer URL and its entry in --initial-cluster use different names for the same host.
+   * Starts a member whose host names contain underscores. Its advertised peer URL and its entry in
+   * --initial-cluster use different names for the same host.
    */
   private ServerProcess start(String others, String... flags) throws IOException {
     Files.createDirectories(directory.resolve("data"));

@@ -63,7 +63,10 @@ public final class IdentityFile {
     }
   }
 
-  /** Reads whether a member has created a log, and the cluster's initial members, from its directory. The directory need not exist. */
+  /**
+   * Reads whether a member has created a log, and the cluster's initial members, from its
+   * directory. The directory need not exist.
+   */
   public static BootstrapState beginning(Path directory) throws IOException {
     Path file = directory.resolve(NAME);
     Properties stored = Files.exists(file) ? properties(file) : new Properties();

@@ -16,15 +16,16 @@ import java.nio.file.Path;
  */
 public record SnapshotDirectory(long memberId, Path path, long logBytes) {
   /**
-   * Old log entries are retained for a snapshot's receiver only if the free space is at least this multiple of {@code logBytes}. With the default limits, that is 1 GiB.
+   * Old log entries are retained for a snapshot's receiver only if the free space is at least this
+   * multiple of {@code logBytes}. With the default limits, that is 1 GiB.
    */
   private static final int RETENTION_SPACE_FACTOR = 16;
 
   /**
    * Checks that there is enough space to write a snapshot, plus a margin of a quarter of its size.
-   * The margin is for the state machine's write-ahead log, which can't be truncated while the snapshot is
-   * being written. It suffices if the snapshot is written at least four times as fast as new data
-   * arrives.
+   * The margin is for the state machine's write-ahead log, which can't be truncated while the
+   * snapshot is being written. It suffices if the snapshot is written at least four times as fast
+   * as new data arrives.
    *
    * @param bytes the size of the snapshot
    */

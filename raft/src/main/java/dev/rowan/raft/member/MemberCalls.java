@@ -68,7 +68,8 @@ final class MemberCalls implements AutoCloseable {
                 atMost,
                 MemberCalls::bytes)
             .whenComplete((body, thrown) -> {
-              // Stop counting the request as in flight before delivering the reply. Otherwise the caller's next call could exceed the limits and be rejected.
+              // Stop counting the request as in flight before delivering the reply. Otherwise the
+              // caller's next call could exceed the limits and be rejected.
               release(request);
               if (thrown == null) {
                 reply.complete(body);

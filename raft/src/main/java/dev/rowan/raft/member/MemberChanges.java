@@ -118,7 +118,8 @@ final class MemberChanges {
     Members now = leadership.members();
     Members next;
     try {
-      // When a member's address changes, toggle the Ratis election priority too, because Ratis ignores a change to the address alone.
+      // When a member's address changes, toggle the Ratis election priority too, because Ratis
+      // ignores a change to the address alone.
       int priority = change.kind() == Kind.MOVE ? 1 - now.priority() : now.priority();
       next = new Members(now.index(), peersAfter(now.peers(), change), now.peers(), priority);
     } catch (PeerError e) {

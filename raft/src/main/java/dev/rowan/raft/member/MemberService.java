@@ -62,7 +62,8 @@ final class MemberService implements PeerService {
   @Override
   public @Nullable CompletableFuture<Payload> call(
       byte kind, long from, ByteBuf body, Rejection rejection) throws IOException {
-    // Accept MEMBER calls even from removed members, because older versions use that call to find out that they have been removed.
+    // Accept MEMBER calls even from removed members, because older versions use that call to find
+    // out that they have been removed.
     if (kind != Frame.DISCOVER && kind != Frame.MEMBER) {
       admission.check(from);
     }

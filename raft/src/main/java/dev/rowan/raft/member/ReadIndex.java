@@ -116,7 +116,8 @@ final class ReadIndex implements AutoCloseable {
   }
 
   private CompletableFuture<Long> askLeader() {
-    // The request includes this member's term. If that is also the leader's term, this member can't have voted for a newer leader, because voting would have advanced the term.
+    // The request includes this member's term. If that is also the leader's term, this member can't
+    // have voted for a newer leader, because voting would have advanced the term.
     long term = leadership.term();
     long leader = leadership.leaderId();
     if (leader == 0) {

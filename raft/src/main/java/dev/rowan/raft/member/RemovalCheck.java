@@ -77,7 +77,8 @@ final class RemovalCheck {
   private boolean isCommittedMember() {
     LogEntryProto applied = ratis.membersAt(ratis.appliedIndex());
     if (applied == null) {
-      // No membership has been applied yet, so this member counts as a committed member only if it is one of the initial members of a new quorum.
+      // No membership has been applied yet, so this member counts as a committed member only if it
+      // is one of the initial members of a new quorum.
       return leadership.members().index() < 0 && leadership.member();
     }
     return Peers.ofOldAndNew(applied.getConfigurationEntry()).stream()

@@ -324,7 +324,8 @@ final class Appender extends LogAppenderBase {
   /**
    * Handles the response to an append or a heartbeat.
    *
-   * @param first the index of the first entry that was sent or, for a heartbeat, the index after the request's previous entry
+   * @param first the index of the first entry that was sent or, for a heartbeat, the index after
+   *     the request's previous entry
    * @param last the index of the last entry that was sent, or -1 for a heartbeat
    */
   @GuardedBy("lock")

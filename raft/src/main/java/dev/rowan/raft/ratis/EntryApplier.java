@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class EntryApplier implements AutoCloseable {
   /**
-   * The maximum delay between applying an entry and calling {@link RaftStateMachine#store}. The call is made earlier once the applied entries add up to {@code STORE_BYTES}.
+   * The maximum delay between applying an entry and calling {@link RaftStateMachine#store}. The
+   * call is made earlier once the applied entries add up to {@code STORE_BYTES}.
    */
   private static final Duration STORE_AFTER = Duration.ofMillis(50);
 

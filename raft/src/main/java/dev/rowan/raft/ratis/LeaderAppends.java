@@ -112,9 +112,12 @@ final class LeaderAppends {
   }
 
   /**
-   * Fills in the term and index of the entry that precedes the request's entries. A leader omits them if this member has acknowledged that entry and the leader has deleted it.
+   * Fills in the term and index of the entry that precedes the request's entries. A leader omits
+   * them if this member has acknowledged that entry and the leader has deleted it.
    *
-   * <p>Without this step, Ratis would throw if the previous entry is omitted or has term 0, which marks the position of a restored store. Ratis accepts such a request only if this member's latest snapshot ends at exactly that index.
+   * <p>Without this step, Ratis would throw if the previous entry is omitted or has term 0, which
+   * marks the position of a restored store. Ratis accepts such a request only if this member's
+   * latest snapshot ends at exactly that index.
    */
   private AppendEntriesRequestProto withPrevious(AppendEntriesRequestProto request) {
     long previous = request.getEntries(0).getIndex() - 1;

@@ -115,7 +115,9 @@ final class LeaderWatchdog {
 
   /**
    * Returns whether this member has been unable to propose requests for longer than an election
-   * timeout. That grace period gives the application time to notice a new leader. The time counts only while the other members that are up to date form a majority, because they then aren't causing the delay and can elect a new leader.
+   * timeout. That grace period gives the application time to notice a new leader. The time counts
+   * only while the other members that are up to date form a majority, because they then aren't
+   * causing the delay and can elect a new leader.
    */
   private boolean isProposerStuck(boolean stalls, Members members, Map<Long, Long> responsive) {
     long now = System.nanoTime();

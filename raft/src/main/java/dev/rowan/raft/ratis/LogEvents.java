@@ -38,7 +38,9 @@ final class LogEvents implements AutoCloseable {
   }
 
   /**
-   * Checks that Ratis reports new log files to this class. The reports arrive through one of Ratis' metrics timers. This is fragile, because Ratis names that timer after a private class, and loads its metrics implementation as a service.
+   * Checks that Ratis reports new log files to this class. The reports arrive through one of Ratis'
+   * metrics timers. This is fragile, because Ratis names that timer after a private class, and
+   * loads its metrics implementation as a service.
    */
   private void checkReported() {
     Class<?> task = RatisInternals.type("raftlog.segmented.SegmentedRaftLogWorker$StartLogSegment");

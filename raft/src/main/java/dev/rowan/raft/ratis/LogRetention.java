@@ -6,14 +6,14 @@ import java.io.IOException;
 import java.util.function.LongUnaryOperator;
 
 /**
- * Decides when the state machine is persisted, and makes Ratis delete the entries that are no longer
- * needed.
+ * Decides when the state machine is persisted, and makes Ratis delete the entries that are no
+ * longer needed.
  */
 final class LogRetention {
   /**
-   * The state machine is persisted each time this many log files have been filled. The same number of files
-   * is retained for lagging members. This limits the log to about 1 GiB, regardless of the size of
-   * its entries.
+   * The state machine is persisted each time this many log files have been filled. The same number
+   * of files is retained for lagging members. This limits the log to about 1 GiB, regardless of the
+   * size of its entries.
    */
   private static final long FILES_MAX = 128;
 

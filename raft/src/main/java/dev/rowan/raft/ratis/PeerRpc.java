@@ -212,8 +212,8 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
   }
 
   /**
-   * Returns a dummy address, because Ratis uses this address only to describe a member that isn't in
-   * the membership yet.
+   * Returns a dummy address, because Ratis uses this address only to describe a member that isn't
+   * in the membership yet.
    */
   @Override
   public InetSocketAddress getInetSocketAddress() {

@@ -39,7 +39,8 @@ final class RatisProperties {
   private static void timing(RaftProperties properties, RaftConfig.Timing timing) {
     TimeDuration election = time(timing.election());
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, election);
-    // A follower checks for messages from its leader only once per election timeout, so it may take up to two timeouts to start an election.
+    // A follower checks for messages from its leader only once per election timeout, so it may take
+    // up to two timeouts to start an election.
     RaftServerConfigKeys.Rpc.setTimeoutMax(
         properties, time(ElectionTimeout.usualMax(timing.election())));
     RaftServerConfigKeys.Rpc.setSleepTime(properties, time(timing.heartbeat()));
@@ -105,7 +106,8 @@ final class RatisProperties {
   }
 
   private static void disableUnusedFeatures(RaftProperties properties) {
-    // Ratis' metadata entries, which record the commit index in the log, would add an entry and an fsync to each commit.
+    // Ratis' metadata entries, which record the commit index in the log, would add an entry and an
+    // fsync to each commit.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
     // Ratis' merging of appends is disabled, because it costs two thread switches and only helps
     // concurrent appends. The Appender sends one append at a time.

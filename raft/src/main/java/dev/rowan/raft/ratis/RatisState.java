@@ -85,8 +85,8 @@ public final class RatisState {
   }
 
   /**
-   * Returns the position of the log's last entry, or the state machine's position if the log is empty. Once the log
-   * is closed, returns the last known position.
+   * Returns the position of the log's last entry, or the state machine's position if the log is
+   * empty. Once the log is closed, returns the last known position.
    */
   public LogPosition last() {
     try {

@@ -50,7 +50,9 @@ public final class Votes {
   private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 
   /**
-   * The term and index that a member without data reports as its last log entry. The values that Ratis reports for an empty log would make the member appear to have been restored from a snapshot.
+   * The term and index that a member without data reports as its last log entry. The values that
+   * Ratis reports for an empty log would make the member appear to have been restored from a
+   * snapshot.
    */
   private static final TermIndexProto NO_ENTRY = TermIndexProto.newBuilder().setIndex(-1).build();
 

@@ -6,7 +6,8 @@ import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 
 /**
  * The format of the frames that members exchange: a 4-byte length of the rest of the frame, a
- * 1-byte kind, an 8-byte call id, and a body. The caller chooses the id, and a reply repeats it so that it can be matched to its call.
+ * 1-byte kind, an 8-byte call id, and a body. The caller chooses the id, and a reply repeats it so
+ * that it can be matched to its call.
  */
 public final class Frame {
   /**
@@ -55,7 +56,8 @@ public final class Frame {
 
   /**
    * Opens a reverse connection, over which the accepting member makes its calls, starting with
-   * HELLO. This frame is sent only in response to UNREACHED. Its body is that of HELLO, followed by whether the connection is for small or large messages.
+   * HELLO. This frame is sent only in response to UNREACHED. Its body is that of HELLO, followed by
+   * whether the connection is for small or large messages.
    */
   static final byte CALL_BACK = 19;
 
@@ -65,8 +67,8 @@ public final class Frame {
   static final byte ERROR = 21;
 
   /**
-   * Rejects the remaining proposals of a stream, which the frame's call id identifies. A one-way frame
-   * that is sent only to older versions.
+   * Rejects the remaining proposals of a stream, which the frame's call id identifies. A one-way
+   * frame that is sent only to older versions.
    */
   static final byte REFUSED = 22;
 
@@ -77,7 +79,9 @@ public final class Frame {
   static final byte PART = 23;
 
   /**
-   * Asks the caller to open a reverse connection, because the called member can't dial the caller. A one-way frame whose body says whether the connection is for small or large messages. Older versions ignore it, because its call id is 0, which matches no call.
+   * Asks the caller to open a reverse connection, because the called member can't dial the caller.
+   * A one-way frame whose body says whether the connection is for small or large messages. Older
+   * versions ignore it, because its call id is 0, which matches no call.
    */
   static final byte UNREACHED = 24;
 

@@ -39,7 +39,10 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
   private final Shared shared;
   private final EventExecutor applicationExecutor;
 
-  /** The id of the expected caller if this member opened the connection as a reverse connection, or 0 if it accepted the connection. */
+  /**
+   * The id of the expected caller if this member opened the connection as a reverse connection, or
+   * 0 if it accepted the connection.
+   */
   private final long expected;
 
   /** The caller's id, or 0 until the caller has identified itself. */

@@ -48,7 +48,8 @@ public final class PeerLinks implements AutoCloseable {
   }
 
   /**
-   * Sets the address that Raft's membership lists for a member. Addresses from the {@code PeerDirectory} take precedence.
+   * Sets the address that Raft's membership lists for a member. Addresses from the {@code
+   * PeerDirectory} take precedence.
    */
   public void address(long peerId, String address) {
     if (config.tls() != null) {

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>If an address fails, the next one is dialled immediately, until all have been tried.
  *   <li>If the addresses change, a working connection stays in use until a new address responds,
  *       because the member may not move until it restarts.
- *   <li>If the member can't be dialled but has a connection to this member, it is asked to open a reverse connection, which is then used like a dialled one.
+ *   <li>If the member can't be dialled but has a connection to this member, it is asked to open a
+ *       reverse connection, which is then used like a dialled one.
  * </ul>
  */
 final class PeerRoute {
@@ -182,8 +183,8 @@ final class PeerRoute {
   }
 
   /**
-   * Replaces a lane's connection. A working old connection stays open for a while, so that
-   * its pending calls still receive their replies.
+   * Replaces a lane's connection. A working old connection stays open for a while, so that its
+   * pending calls still receive their replies.
    */
   private void use(Slot slot, PeerLink link) {
     PeerLink old = slot.link;

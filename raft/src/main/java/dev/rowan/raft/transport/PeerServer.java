@@ -25,7 +25,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Accepts connections from other members, and opens reverse connections to members that can't dial this one, so that they can still call it. Thread-safe.
+ * Accepts connections from other members, and opens reverse connections to members that can't dial
+ * this one, so that they can still call it. Thread-safe.
  */
 public final class PeerServer implements AutoCloseable {
   private final RaftConfig config;

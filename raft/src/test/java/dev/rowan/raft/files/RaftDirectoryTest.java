@@ -361,7 +361,8 @@ class RaftDirectoryTest {
   }
 
   /**
-   * Returns a stopped single-member cluster that was restarted several times, and so has several log files. Its state machine has applied all entries.
+   * Returns a stopped single-member cluster that was restarted several times, and so has several
+   * log files. Its state machine has applied all entries.
    */
   private Cluster restarted() throws Exception {
     Cluster cluster = stoppedClusterWithEntries();

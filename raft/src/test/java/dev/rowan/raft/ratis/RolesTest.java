@@ -22,7 +22,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests that a member responds to vote requests even if its own log lists it as a learner, or is adding, promoting or removing it. */
+/**
+ * Tests that a member responds to vote requests even if its own log lists it as a learner, or is
+ * adding, promoting or removing it.
+ */
 final class RolesTest {
 
   @TempDir Path directory;

@@ -14,10 +14,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restricts an HTTP server on the loopback interface to a single browser, because every user of the host can reach the port.
- * The browser exchanges a one-time token for a cookie. Browsers send a host's cookies to all of its
- * ports, so the pages and the cookie are also scoped to a random path that other local servers don't
- * know. Thread-safe.
+ * Restricts an HTTP server on the loopback interface to a single browser, because every user of the
+ * host can reach the port. The browser exchanges a one-time token for a cookie. Browsers send a
+ * host's cookies to all of its ports, so the pages and the cookie are also scoped to a random path
+ * that other local servers don't know. Thread-safe.
  */
 final class BrowserSession {
   private static final String COOKIE = "rowan-console";
@@ -40,7 +40,9 @@ final class BrowserSession {
     return "/?" + TOKEN + "=" + token;
   }
 
-  /** Returns the request's path without the random prefix, or null if the request is not authorized. */
+  /**
+   * Returns the request's path without the random prefix, or null if the request is not authorized.
+   */
   @Nullable String admit(String path, HttpHeaders headers) {
     boolean known =
         headers.getAll(HttpHeaderNames.COOKIE).stream()

@@ -42,7 +42,10 @@ public final class HttpPipeline implements HttpHandlers {
     this.site = site;
   }
 
-  /** Replaces the {@link Site} that is served. The change takes effect with the next request on each connection. */
+  /**
+   * Replaces the {@link Site} that is served. The change takes effect with the next request on each
+   * connection.
+   */
   public void serve(Site next) {
     site = next;
   }

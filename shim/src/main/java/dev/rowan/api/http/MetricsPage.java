@@ -17,7 +17,10 @@ import org.slf4j.LoggerFactory;
 record MetricsPage(PrometheusRegistry registry, Executor threads) implements Page {
   private static final Logger log = LoggerFactory.getLogger(MetricsPage.class);
 
-  /** The content type that etcd sends. Its {@code escaping=underscores} parameter is also correct for Rowan's metric names. */
+  /**
+   * The content type that etcd sends. Its {@code escaping=underscores} parameter is also correct
+   * for Rowan's metric names.
+   */
   private static final String METRICS_TYPE =
       "text/plain; version=0.0.4; charset=utf-8; escaping=underscores";
 

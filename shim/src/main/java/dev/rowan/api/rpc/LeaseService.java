@@ -63,7 +63,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
 
     /**
-     * Identifies this client's stream. A mirror needs it because renewals from different client streams are relayed to the source over separate streams.
+     * Identifies this client's stream. A mirror needs it because renewals from different client
+     * streams are relayed to the source over separate streams.
      */
     private final Context.CancellableContext session = Context.current().withCancellation();
 

@@ -210,7 +210,8 @@ public final class Archive implements AutoCloseable {
     try {
       bucket.delete(NumberedHeartbeats.name(claim, Math.max(0, heartbeat.getBeat() - 2)));
     } catch (BucketException e) {
-      // The failure is ignored because the old heartbeat will be deleted later, when the writer's claim on the generation number is deleted.
+      // The failure is ignored because the old heartbeat will be deleted later, when the writer's
+      // claim on the generation number is deleted.
     }
   }
 

@@ -66,7 +66,8 @@ public record ArchiveNotes(ArchiveNote note, String restoredPoint, String staleF
    * Creates the meta rows that allow a restored store to continue writing to an archive. The last
    * two rows are for older versions of Rowan.
    *
-   * @param revision the revision at which the restored store starts, or 0 if it was restored to an earlier point than the archive's latest state
+   * @param revision the revision at which the restored store starts, or 0 if it was restored to an
+   *     earlier point than the archive's latest state
    */
   static List<MetaRow> restoredFrom(ArchiveTail end, long revision, String inactiveWriterMarker) {
     ArchiveNote.Builder note =

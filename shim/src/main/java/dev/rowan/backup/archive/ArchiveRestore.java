@@ -46,7 +46,8 @@ public final class ArchiveRestore {
    * The options for a restore.
    *
    * @param bump computes the revision bump, as in {@link RestoreSource}
-   * @param unattended whether to remove NOSPACE alarms, so that the store accepts writes without operator intervention
+   * @param unattended whether to remove NOSPACE alarms, so that the store accepts writes without
+   *     operator intervention
    * @param inactiveWriterMarker identifies the last observed activity of the archive's writer, if
    *     the caller has found that writer to be inactive
    */

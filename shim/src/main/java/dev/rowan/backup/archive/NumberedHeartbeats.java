@@ -28,8 +28,8 @@ record NumberedHeartbeats(Bucket bucket) {
   }
 
   /**
-   * Returns the name of the latest heartbeat from the writer that claimed the given generation number, or
-   * null if there is none.
+   * Returns the name of the latest heartbeat from the writer that claimed the given generation
+   * number, or null if there is none.
    */
   @Nullable String newest(long claim) throws BucketException {
     for (String group : namesIn(directory(claim), "[0-9]{9}/").reversed()) {

@@ -10,9 +10,7 @@ import org.jspecify.annotations.Nullable;
  * methods block.
  */
 public interface Bucket extends AutoCloseable {
-  /**
-   * Creates the directory if the bucket is stored in one. An S3 bucket must already exist.
-   */
+  /** Creates the directory if the bucket is stored in one. An S3 bucket must already exist. */
   default void prepare() throws BucketException {}
 
   /**

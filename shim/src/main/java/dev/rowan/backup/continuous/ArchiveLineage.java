@@ -75,8 +75,9 @@ final class ArchiveLineage {
   }
 
   /**
-   * Records that this store has the writes of its earlier processes only up to its revision at startup. Nothing is recorded if other instances also serve the store. This must happen at startup, because new writes would
-   * hide the fact that the store's file is an old copy.
+   * Records that this store has the writes of its earlier processes only up to its revision at
+   * startup. Nothing is recorded if other instances also serve the store. This must happen at
+   * startup, because new writes would hide the fact that the store's file is an old copy.
    */
   void begin() throws IOException, LogException {
     if (!begun && !shared) {
@@ -320,7 +321,9 @@ final class ArchiveLineage {
   }
 
   /**
-   * Returns whether this store's log continues from the archived head, rather than diverging from it. The check compares the random tokens that identify recent batches, which a database server retains.
+   * Returns whether this store's log continues from the archived head, rather than diverging from
+   * it. The check compares the random tokens that identify recent batches, which a database server
+   * retains.
    */
   private boolean follows(Head archived) throws LogException {
     if (log.head().position() < archived.position()) {

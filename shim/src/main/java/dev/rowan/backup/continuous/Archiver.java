@@ -105,8 +105,8 @@ final class Archiver {
   private boolean waitLogged;
 
   /**
-   * Whether {@link #expire} has just deleted a generation, and is due to run once more to check the remaining ones. Only accessed by
-   * maintainGenerations.
+   * Whether {@link #expire} has just deleted a generation, and is due to run once more to check the
+   * remaining ones. Only accessed by maintainGenerations.
    */
   private boolean rechecking;
 
@@ -223,7 +223,8 @@ final class Archiver {
   }
 
   /**
-   * Checks, between two segment uploads, that a restore would still use the current generation. This is needed if the backup interval is longer than {@link #FENCE_PERIOD}.
+   * Checks, between two segment uploads, that a restore would still use the current generation.
+   * This is needed if the backup interval is longer than {@link #FENCE_PERIOD}.
    */
   @SuppressWarnings("GuardedBy") // The lambda runs before this method returns.
   synchronized void checkGeneration() {
@@ -528,7 +529,8 @@ final class Archiver {
                   spared(passed),
                   heartbeat.runningMillis() - shared.config().retention().toMillis());
               drills.deleteOld(archive.bucket(), expiry.kept());
-              // If a bucket request failed, the audit is incomplete, so retry it in a minute instead of an hour.
+              // If a bucket request failed, the audit is incomplete, so retry it in a minute
+              // instead of an hour.
               Duration pause = audit instanceof BucketException ? FENCE_PERIOD : RETENTION_PERIOD;
               // After a deletion, check the remaining generations again, but only once. MinIO keeps
               // listing deleted directories in a versioned bucket, so every pass would otherwise

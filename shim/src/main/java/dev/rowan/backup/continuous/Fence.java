@@ -62,7 +62,10 @@ final class Fence {
   record Offer(
       ArchiveTail end, ArchiveNotes notes, long inheritedRevision, WriterLiveness.Verdict writer) {}
 
-  /** Calls {@link ArchiveLineage#begin}, which must run at startup even if the bucket is unavailable. */
+  /**
+   * Calls {@link ArchiveLineage#begin}, which must run at startup even if the bucket is
+   * unavailable.
+   */
   void begin() throws IOException, LogException {
     succession.begin();
   }
@@ -97,7 +100,8 @@ final class Fence {
         && shared
         && claim != null
         && claim.getClusterId() == clusterId) {
-      // Throw a plain IOException, so that this instance retries within seconds and soon notices when the other one stops. An ArchiveException would delay the retry by a minute.
+      // Throw a plain IOException, so that this instance retries within seconds and soon notices
+      // when the other one stops. An ArchiveException would delay the retry by a minute.
       throw new IOException(
           "another instance of this store, or of a copy of it, is still writing to " + archive);
     }
@@ -145,7 +149,8 @@ final class Fence {
       running = Math.max(running, ready == null ? 0 : ready.getRunningMs());
     }
     Pulse beat = archive.heartbeatIfReadable();
-    // A heartbeat records the total uptime of all writers so far. Use that total only if it comes from the latest writer. A replaced writer
+    // A heartbeat records the total uptime of all writers so far. Use that total only if it comes
+    // from the latest writer. A replaced writer
     // may have kept counting after its successor copied the total.
     if (beat != null
         && claim != null

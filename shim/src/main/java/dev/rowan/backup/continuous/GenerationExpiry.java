@@ -42,7 +42,8 @@ final class GenerationExpiry {
   /**
    * Reads the archive's claims and generations.
    *
-   * @param inProgressFrom the generation number below which unfinished generations count as abandoned
+   * @param inProgressFrom the generation number below which unfinished generations count as
+   *     abandoned
    */
   GenerationExpiry(Archive archive, long inProgressFrom) throws BucketException {
     this.archive = archive;
@@ -75,7 +76,8 @@ final class GenerationExpiry {
    * deleted.
    *
    * @param spared the names of generations that must be retained
-   * @param fromMillis the start of the retention period, measured in the total uptime of the archive's writers
+   * @param fromMillis the start of the retention period, measured in the total uptime of the
+   *     archive's writers
    */
   void deleteExpired(Set<String> spared, long fromMillis) throws BucketException {
     List<Generation> ready = kept.stream().filter(each -> each.ready() != null).toList();

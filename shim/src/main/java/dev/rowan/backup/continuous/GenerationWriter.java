@@ -61,7 +61,8 @@ final class GenerationWriter {
   private @Nullable Spooled spooled;
 
   /**
-   * The latest revision for which the archive records that the restored store has had only lease expirations, and no client writes.
+   * The latest revision for which the archive records that the restored store has had only lease
+   * expirations, and no client writes.
    */
   private long markedRevision;
 

@@ -24,9 +24,7 @@ final class Heartbeat {
   private volatile String newest = "";
   private long beats;
 
-  /**
-   * The last generation number that this process claimed.
-   */
+  /** The last generation number that this process claimed. */
   private long claim;
 
   /** Whether each heartbeat needs a unique object name. */

@@ -51,7 +51,9 @@ final class WriterLiveness {
    * The store on whose behalf the check is made.
    *
    * @param fileId identifies the store's file, as in {@link WriterRole}
-   * @param staleMarker the {@link WriterLiveness#activityMarker()} of a writer that was found to be inactive before this store was restored. If the marker is unchanged, that writer is considered stopped
+   * @param staleMarker the {@link WriterLiveness#activityMarker()} of a writer that was found to be
+   *     inactive before this store was restored. If the marker is unchanged, that writer is
+   *     considered stopped
    */
   record Requester(long clusterId, long fileId, String staleMarker) {
     /** A store that doesn't exist yet. */
@@ -69,8 +71,8 @@ final class WriterLiveness {
   private boolean keepsProbes;
 
   /**
-   * A string that changes whenever the writer claims a generation or sends a heartbeat (for an older version, uploads a segment). It is null before the first check and after a failed
-   * check.
+   * A string that changes whenever the writer claims a generation or sends a heartbeat (for an
+   * older version, uploads a segment). It is null before the first check and after a failed check.
    */
   private @Nullable String activityMarker;
 

@@ -233,7 +233,8 @@ public final class Restore {
     }
     RestoreReport report =
         target.finish(revision, source.bumpRevision > 0 ? revision : compactRevision);
-    // Report completion explicitly, because the file's bbolt pages are never full, so the entries add up to less
+    // Report completion explicitly, because the file's bbolt pages are never full, so the entries
+    // add up to less
     // than the file's size.
     source.progress.at(source.bytes, source.bytes);
     return history.rowsLeftOut() ? report.withoutHash() : report;

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param target the endpoint, without passwords
  * @param rows the number of key changes
  * @param meta the number of meta rows of each kind, such as leases or users
- * @param hash the HashKV of the keys at the latest revision; null if it wasn't requested, or if rows were skipped, so that it wouldn't match the source's hash
+ * @param hash the HashKV of the keys at the latest revision; null if it wasn't requested, or if
+ *     rows were skipped, so that it wouldn't match the source's hash
  * @param oversized up to 1,000 keys that are too large for a request
  */
 public record RestoreReport(

@@ -36,7 +36,9 @@ final class RestoredHistory implements BoltReader.Visitor<LogException> {
     return newestRevision;
   }
 
-  /** Returns whether any rows with an empty key, which etcd's --bump-revision adds, were skipped. */
+  /**
+   * Returns whether any rows with an empty key, which etcd's --bump-revision adds, were skipped.
+   */
   boolean rowsLeftOut() {
     return rowsLeftOut;
   }

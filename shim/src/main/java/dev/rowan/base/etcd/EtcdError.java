@@ -132,8 +132,8 @@ public enum EtcdError {
       Code.FAILED_PRECONDITION,
       "rowan: this store is a mirror, or is frozen. Make this change after running rowan switch"),
   /**
-   * Specific to Rowan: the ownership (the right to accept writes) moved between the mirror and its source. The command had no effect
-   * and is routed again, so this error is never sent to a client.
+   * Specific to Rowan: the ownership (the right to accept writes) moved between the mirror and its
+   * source. The command had no effect and is routed again, so this error is never sent to a client.
    */
   OWNER_CHANGED(Code.UNAVAILABLE, "rowan: the store's owner has changed"),
   /** Indicates a bug in Rowan. The server's log contains the details. */

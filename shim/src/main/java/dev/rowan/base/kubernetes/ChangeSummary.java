@@ -134,7 +134,8 @@ public final class ChangeSummary {
   }
 
   /**
-   * Removes the object's status field, and returns it in a separate JSON object. Neither object is left empty, because the comparison would treat an empty object as a single value.
+   * Removes the object's status field, and returns it in a separate JSON object. Neither object is
+   * left empty, because the comparison would treat an empty object as a single value.
    */
   private static JsonObject extractStatus(JsonObject tree) {
     JsonObject taken = new JsonObject();

@@ -5,9 +5,11 @@ import com.google.gson.JsonObject;
 import java.util.Set;
 
 /**
- * Recognizes gates, and removes their restrictions. A gate is a Namespace or LimitRange that workloads depend on, but that can also cause them to be rejected. For example, a namespace may enforce a Pod Security level, and a LimitRange has bounds
- * as well as defaults. The manifests therefore apply a gate twice: without its restrictions before
- * the workloads, and in full at the end.
+ * Recognizes gates, and removes their restrictions. A gate is a Namespace or LimitRange that
+ * workloads depend on, but that can also cause them to be rejected. For example, a namespace may
+ * enforce a Pod Security level, and a LimitRange has bounds as well as defaults. The manifests
+ * therefore apply a gate twice: without its restrictions before the workloads, and in full at the
+ * end.
  */
 final class GatingObjects {
   private static final String ENFORCE = "pod-security.kubernetes.io/enforce";

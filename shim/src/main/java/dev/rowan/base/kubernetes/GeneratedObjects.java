@@ -6,8 +6,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognizes objects that Kubernetes generates, and objects that only record events or status, or request a one-time action.
- * Reapplying such an object would be useless, be rejected, or cause harm.
+ * Recognizes objects that Kubernetes generates, and objects that only record events or status, or
+ * request a one-time action. Reapplying such an object would be useless, be rejected, or cause
+ * harm.
  */
 final class GeneratedObjects {
   private static final Set<String> RECORDS =

@@ -146,7 +146,9 @@ final class ManifestPrinter {
       JsonObject tree = object.decode();
       boolean hidden = !showSecrets && object.isSecret();
       if (hidden) {
-        // Hide the annotations first, because they are recognized by comparing them with the Secret's values. The edit may remove a token, and its copy in an annotation would then stay visible.
+        // Hide the annotations first, because they are recognized by comparing them with the
+        // Secret's values. The edit may remove a token, and its copy in an annotation would then
+        // stay visible.
         SecretValues.hideCopies(tree);
       }
       ManifestEntry.Builder entry = Manifest.entry(object).setFate(fate);

@@ -44,7 +44,10 @@ public final class Manifests {
   private final List<Document> documents = new ArrayList<>();
   private final Set<Manifest> omitted = new LinkedHashSet<>();
 
-  /** The objects that exist in the target cluster, and whose controllers will therefore recreate their missing dependents. */
+  /**
+   * The objects that exist in the target cluster, and whose controllers will therefore recreate
+   * their missing dependents.
+   */
   private final Owners controllers = new Owners();
 
   /** The UIDs of the objects that the manifests restore. */
@@ -186,9 +189,9 @@ public final class Manifests {
   }
 
   /**
-   * Records that an object will be restored, without keeping the object in memory. The caller adds the
-   * object later, once all other objects are known. If {@link #isControlled} returns true at that
-   * point, the object's value isn't needed.
+   * Records that an object will be restored, without keeping the object in memory. The caller adds
+   * the object later, once all other objects are known. If {@link #isControlled} returns true at
+   * that point, the object's value isn't needed.
    */
   public void expect(KubernetesObject object) {
     bytes += expected.add(object.uid()) ? NAME_BYTES + object.uid().length() : 0;

@@ -16,7 +16,9 @@ final class ServerFields {
   private static final String ACCOUNT_TOKEN = "kubernetes.io/service-account-token";
 
   /**
-   * The annotations that contain a copy of the last applied object. They are removed because, if they were kept, kubectl apply would overwrite its last-applied annotation with the whole restored manifest.
+   * The annotations that contain a copy of the last applied object. They are removed because, if
+   * they were kept, kubectl apply would overwrite its last-applied annotation with the whole
+   * restored manifest.
    */
   private static final Set<String> LAST_APPLIED =
       Set.of("kubectl.kubernetes.io/last-applied-configuration", "objectset.rio.cattle.io/applied");

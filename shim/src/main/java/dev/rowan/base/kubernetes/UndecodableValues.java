@@ -62,7 +62,8 @@ public final class UndecodableValues {
     if (!text.contains("Secret") && !text.startsWith("azhz")) {
       return false;
     }
-    // Require a data field too, because an object that only refers to a Secret also contains the Secret's kind and apiVersion.
+    // Require a data field too, because an object that only refers to a Secret also contains the
+    // Secret's kind and apiVersion.
     return IN_PROTOBUF.matcher(text).find()
         || (KIND.matcher(text).find()
             && VERSION.matcher(text).find()

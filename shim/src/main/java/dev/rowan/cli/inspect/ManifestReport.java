@@ -112,7 +112,10 @@ final class ManifestReport {
     return counts.getOrDefault(fate, 0);
   }
 
-  /** Formats the display names of objects as indented lines, with as many names on each line as will fit. */
+  /**
+   * Formats the display names of objects as indented lines, with as many names on each line as will
+   * fit.
+   */
   private static String lines(List<String> titles) {
     StringBuilder text = new StringBuilder();
     int lineStart = -LINE_CHARS;

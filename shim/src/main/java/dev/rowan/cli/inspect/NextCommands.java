@@ -108,7 +108,8 @@ final class NextCommands {
     if (inspection.store() instanceof Inspection.Store.Served served) {
       words.addAll(served.flags());
     } else {
-      // The store was read directly from its database, so the user must fill in the server's address. Without --endpoints, the suggested command would go to
+      // The store was read directly from its database, so the user must fill in the server's
+      // address. Without --endpoints, the suggested command would go to
       // the default server, which may serve a different store.
       words.add("--endpoints=SERVER");
     }

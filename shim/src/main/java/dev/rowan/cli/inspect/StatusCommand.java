@@ -72,7 +72,8 @@ public final class StatusCommand {
         member.getClientUrlsList().stream()
             .filter(MirrorConfig::isUrl)
             .map(URI::create)
-            // Use only URLs with the scheme that the user chose, so that a password meant for TLS is never sent in plain text.
+            // Use only URLs with the scheme that the user chose, so that a password meant for TLS
+            // is never sent in plain text.
             .filter(url -> url.getScheme().equals(like.endpoint().getScheme()))
             .findFirst()
             .ifPresentOrElse(

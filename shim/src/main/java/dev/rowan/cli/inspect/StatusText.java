@@ -22,7 +22,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Formats the report of {@code rowan status} to fit on one screen: the status of the first server, followed by the problems of all servers.
+ * Formats the report of {@code rowan status} to fit on one screen: the status of the first server,
+ * followed by the problems of all servers.
  */
 final class StatusText {
   private final StringBuilder text = new StringBuilder();
@@ -182,7 +183,8 @@ final class StatusText {
 
   private void problems(StatusReport report) {
     if (report.getHealthy()) {
-      // If the leader responded, it is the first server in the report. Only the leader knows the backup's progress.
+      // If the leader responded, it is the first server in the report. Only the leader knows the
+      // backup's progress.
       ServerStatus first = report.getServers(0);
       boolean backupUnknown = first.hasBackup() && !first.getBackup().getWriter();
       text.append(

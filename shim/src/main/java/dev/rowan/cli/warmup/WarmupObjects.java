@@ -22,7 +22,10 @@ public final class WarmupObjects {
 
   private static final int TXNS = 50;
 
-  /** Every nth object is the size of a Pod, where n is this number. The rest are the size of a node's Lease. */
+  /**
+   * Every nth object is the size of a Pod, where n is this number. The rest are the size of a
+   * node's Lease.
+   */
   private static final int POD_SHARE = 8;
 
   private static final ByteString POD = ByteString.copyFrom(new byte[8 << 10]);

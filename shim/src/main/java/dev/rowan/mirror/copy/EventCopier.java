@@ -38,7 +38,8 @@ public final class EventCopier implements AutoCloseable {
   private static final int STALL_TIMEOUTS_MAX = 10;
 
   /**
-   * The number of events that can be stored within one request timeout, even on an overloaded machine. The timeout for a larger append is extended in proportion.
+   * The number of events that can be stored within one request timeout, even on an overloaded
+   * machine. The timeout for a larger append is extended in proportion.
    */
   private static final int EVENTS_PER_TIMEOUT = 5_000;
 
@@ -69,7 +70,8 @@ public final class EventCopier implements AutoCloseable {
   private boolean fragments;
 
   /**
-   * The number of consecutive watches that were abandoned as stalled. Each one doubles the time after which the next watch is considered stalled.
+   * The number of consecutive watches that were abandoned as stalled. Each one doubles the time
+   * after which the next watch is considered stalled.
    */
   private int stalledWatches;
 

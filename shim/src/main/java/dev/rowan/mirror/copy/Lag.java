@@ -40,7 +40,10 @@ public final class Lag {
     this.nanoTime = nanoTime;
   }
 
-  /** Records that a poll was sent. If an earlier poll got no response, the lag is still measured from that earlier poll. */
+  /**
+   * Records that a poll was sent. If an earlier poll got no response, the lag is still measured
+   * from that earlier poll.
+   */
   synchronized void pollSent() {
     if (pollSentNanos.isEmpty()) {
       pollSentNanos = OptionalLong.of(nanoTime.getAsLong());

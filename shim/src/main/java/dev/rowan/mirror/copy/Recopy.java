@@ -40,7 +40,8 @@ public final class Recopy {
   private static final Logger log = LoggerFactory.getLogger(Recopy.class);
 
   /**
-   * The maximum backoff after a failure, as a multiple of {@link MirrorTiming#compare}. In production, this is five minutes.
+   * The maximum backoff after a failure, as a multiple of {@link MirrorTiming#compare}. In
+   * production, this is five minutes.
    */
   private static final int BACKOFF_INTERVALS_MAX = 30;
 
@@ -176,7 +177,8 @@ public final class Recopy {
     StatusResponse status = member.status();
     long missed = member.checked(status.getHeader()).getRevision() - copy.revision();
     // etcd needs a Raft log entry for each revision, so more revisions than entries means that a
-    // restore bumped the revision. This isn't true of Rowan, so the check skips Rowan servers. It also skips proxies (which list no members), because they may forward to one.
+    // restore bumped the revision. This isn't true of Rowan, so the check skips Rowan servers. It
+    // also skips proxies (which list no members), because they may forward to one.
     if (missed > status.getRaftIndex() && !member.isRowan() && !member.members().isEmpty()) {
       throw restored(
           ("the source is %d revisions ahead of the mirror, but its Raft log has had only "

@@ -36,7 +36,9 @@ public final class SourceChecks {
   private static final Duration PROBE_MAX = Duration.ofMinutes(1);
 
   /**
-   * The largest request size and operation count that are sent to the source to test its limits. If Rowan's own limit is higher, the test is skipped, because it would put too much load on the source.
+   * The largest request size and operation count that are sent to the source to test its limits. If
+   * Rowan's own limit is higher, the test is skipped, because it would put too much load on the
+   * source.
    */
   private static final int PROBED_BYTES_MAX = 32 << 20;
 

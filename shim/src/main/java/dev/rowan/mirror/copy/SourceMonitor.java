@@ -159,7 +159,8 @@ public final class SourceMonitor {
 
   /**
    * Lifts the fences of abandoned switches from the source. The log records these switches as
-   * abandoned, so they can never complete. Each fence is a CORRUPT alarm with a unique value in its member ID field, so a delayed request to lift one fence never lifts a newer one.
+   * abandoned, so they can never complete. Each fence is a CORRUPT alarm with a unique value in its
+   * member ID field, so a delayed request to lift one fence never lifts a newer one.
    *
    * @return the alarms that this store didn't raise
    */

@@ -25,7 +25,8 @@ final class RenewalConnections implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RenewalConnections.class);
 
   /**
-   * The maximum number of streams per connection. HTTP/2 recommends that servers allow at least 100, and one of those is reserved for {@link #check}.
+   * The maximum number of streams per connection. HTTP/2 recommends that servers allow at least
+   * 100, and one of those is reserved for {@link #check}.
    */
   static final int STREAMS_MAX = 99;
 

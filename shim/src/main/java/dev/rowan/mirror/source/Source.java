@@ -32,7 +32,8 @@ public final class Source implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Source.class);
 
   /**
-   * Members at the configured URLs are probed first. Members known only from the source's member list are probed after a delay, which is the response timeout divided by this number.
+   * Members at the configured URLs are probed first. Members known only from the source's member
+   * list are probed after a delay, which is the response timeout divided by this number.
    */
   private static final int HEAD_START_DIVISOR = 6;
 

@@ -546,7 +546,8 @@ public final class SourceClient implements AutoCloseable {
             .withDeadlineAfter(atMost.toNanos(), TimeUnit.NANOSECONDS)
             .withMaxInboundMessageSize(answerBytesMax)
             .withExecutor(MoreExecutors.directExecutor());
-    // The call continues even if the client cancels. The revision in the response must be recorded, or the checks before a switch would conclude that a client wrote to the source directly.
+    // The call continues even if the client cancels. The revision in the response must be recorded,
+    // or the checks before a switch would conclude that a client wrote to the source directly.
     Context.ROOT.run(() ->
         ClientCalls.asyncUnaryCall(
             etcd.channel().newCall((MethodDescriptor<Message, R>) method, options),

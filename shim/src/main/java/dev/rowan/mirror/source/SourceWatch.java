@@ -303,8 +303,9 @@ public final class SourceWatch
   }
 
   /**
-   * Returns whether the last probe of the watch's connection failed. If it didn't, starts a new probe unless one is still running. The watch probes its own connection, because a load balancer may route other connections
-   * to other members. Doesn't block.
+   * Returns whether the last probe of the watch's connection failed. If it didn't, starts a new
+   * probe unless one is still running. The watch probes its own connection, because a load balancer
+   * may route other connections to other members. Doesn't block.
    */
   public boolean isConnectionLost() {
     if (probe != null && !probe.getNow(true)) {

@@ -28,7 +28,8 @@ public final class FormerSource {
   private static final Logger log = LoggerFactory.getLogger(FormerSource.class);
 
   /**
-   * How long the source must be unresponsive before it is checked less often. The value is a multiple of {@link MirrorTiming#compare}, and amounts to ten minutes in production.
+   * How long the source must be unresponsive before it is checked less often. The value is a
+   * multiple of {@link MirrorTiming#compare}, and amounts to ten minutes in production.
    */
   private static final int UNREACHABLE_INTERVALS = 60;
 

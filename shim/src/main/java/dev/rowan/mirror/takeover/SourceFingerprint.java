@@ -22,7 +22,10 @@ record SourceFingerprint(LocalCopy copy, Ownership ownership) {
   private static final Logger log = LoggerFactory.getLogger(SourceFingerprint.class);
   private static final String ROW_PREFIX = "former/";
 
-  /** The value that replaces the fingerprint once a different cluster has been found at the source's address. */
+  /**
+   * The value that replaces the fingerprint once a different cluster has been found at the source's
+   * address.
+   */
   private static final ByteString REPLACED = ByteString.copyFromUtf8("replaced");
 
   enum Identity {

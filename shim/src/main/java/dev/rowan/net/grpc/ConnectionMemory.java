@@ -43,13 +43,14 @@ final class ConnectionMemory {
   static final Attributes.Key<ConnectionMemory> KEY = Attributes.Key.create("rowan.memory");
 
   /**
-   * The memory limit for all connections together is the heap size divided by this number. Without a limit, Netty's
-   * buffers could grow as large as the heap.
+   * The memory limit for all connections together is the heap size divided by this number. Without
+   * a limit, Netty's buffers could grow as large as the heap.
    */
   private static final int HEAP_DIVISOR = 2;
 
   /**
-   * In the small memory profile, the limit for partially received requests is the heap size divided by this number. They are buffered off-heap, and that profile leaves little off-heap memory.
+   * In the small memory profile, the limit for partially received requests is the heap size divided
+   * by this number. They are buffered off-heap, and that profile leaves little off-heap memory.
    */
   private static final int INCOMPLETE_HEAP_DIVISOR = 12;
 
@@ -92,7 +93,9 @@ final class ConnectionMemory {
   }
 
   /**
-   * Returns whether there is enough memory to keep receiving a request. The limit for partially received requests may be exceeded, provided that all other such requests use at most a quarter of it.
+   * Returns whether there is enough memory to keep receiving a request. The limit for partially
+   * received requests may be exceeded, provided that all other such requests use at most a quarter
+   * of it.
    */
   boolean admitsIncomplete(long ownBytes) {
     long total = limit.incomplete.get();

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * own size check uses a different text, which can't be overridden.
  *
  * <p>Also counts open streams and partially received messages towards the connection's memory
- * usage, and rejects large requests while partially received ones use too much memory. Runs on the connection's event
- * loop.
+ * usage, and rejects large requests while partially received ones use too much memory. Runs on the
+ * connection's event loop.
  */
 final class MessageSizeGuard extends Http2FrameListenerDecorator {
   /**
@@ -38,7 +38,10 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
    */
   private static final int STREAM_BYTES = 8 * 1024;
 
-  /** The number of bytes of a request that must be buffered before it can be rejected for lack of memory. */
+  /**
+   * The number of bytes of a request that must be buffered before it can be rejected for lack of
+   * memory.
+   */
   private static final int REJECTED_BYTES_MIN = 64 * 1024;
 
   private final Http2ConnectionHandler handler;

@@ -24,7 +24,10 @@ final class CommandCodec {
 
   private CommandCodec() {}
 
-  /** Returns whether a follower must forward this command to the leader. Internal commands, such as lease expiry, are never forwarded. */
+  /**
+   * Returns whether a follower must forward this command to the leader. Internal commands, such as
+   * lease expiry, are never forwarded.
+   */
   static boolean runsOnLeader(Command<?> command) {
     return switch (command) {
       case Command.ExpireLeases _, Command.BeginTerm _, Command.PutMeta _, Command.OfMirror<?> _ ->

@@ -74,8 +74,9 @@ final class ForwardedCommands {
   }
 
   /**
-   * Counts the calls in flight to one leader, and records whether further calls are paused. The id is 0 while no leader is known. Only the synchronized
-   * methods of the enclosing class use its mutable fields.
+   * Counts the calls in flight to one leader, and records whether further calls are paused. The id
+   * is 0 while no leader is known. Only the synchronized methods of the enclosing class use its
+   * mutable fields.
    */
   private static final class Leader {
     private final long id;

@@ -32,7 +32,8 @@ public final class PeerExchange implements PeerCalls {
   /**
    * Creates an exchange without any handlers.
    *
-   * @param description supplies the response to a starting member's discovery request: this member's copy of the member list, and whether it has data
+   * @param description supplies the response to a starting member's discovery request: this
+   *     member's copy of the member list, and whether it has data
    */
   public PeerExchange(Supplier<ByteString> description) {
     this.description = description;

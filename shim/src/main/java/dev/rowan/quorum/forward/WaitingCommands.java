@@ -21,9 +21,9 @@ final class WaitingCommands {
   static final long CALL_BYTES_MAX = 1L << 20;
 
   /**
-   * The reduced maximum size of a call, which applies while writes to several resources or namespaces
-   * are queued. Smaller calls are fairer, because each command has to wait until all commands in
-   * its call have completed.
+   * The reduced maximum size of a call, which applies while writes to several resources or
+   * namespaces are queued. Smaller calls are fairer, because each command has to wait until all
+   * commands in its call have completed.
    */
   private static final long CONTENDED_CALL_BYTES_MAX = 128 << 10;
 

@@ -129,9 +129,9 @@ final class Reconciliation {
 
   /**
    * Returns a future that completes with true once Raft's configuration matches the member list for
-   * the given member, and has been replicated to that member (unless it was removed) and, with --strict-reconfig-check, to all voters. The future completes with false
-   * if the local member loses leadership. A caller that stops waiting must complete the future
-   * itself.
+   * the given member, and has been replicated to that member (unless it was removed) and, with
+   * --strict-reconfig-check, to all voters. The future completes with false if the local member
+   * loses leadership. A caller that stops waiting must complete the future itself.
    */
   CompletableFuture<Boolean> settled(long memberId) {
     Waiter one = new Waiter(memberId, new CompletableFuture<>());

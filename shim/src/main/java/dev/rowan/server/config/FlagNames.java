@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 /** Looks up the server's flags by name, and suggests the correct name for a misspelled flag. */
 final class FlagNames {
   /**
-   * A flag is suggested only if its edit distance from the input is at most the input's length divided by this number.
+   * A flag is suggested only if its edit distance from the input is at most the input's length
+   * divided by this number.
    */
   private static final int LETTERS_PER_MISTAKE = 4;
 

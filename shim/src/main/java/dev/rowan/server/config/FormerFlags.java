@@ -49,7 +49,8 @@ final class FormerFlags {
   }
 
   /**
-   * Returns whether a flag that etcd has removed should be reported as ignored. The only exception is --proxy=off, which matches Rowan's behavior because Rowan never acts as a proxy.
+   * Returns whether a flag that etcd has removed should be reported as ignored. The only exception
+   * is --proxy=off, which matches Rowan's behavior because Rowan never acts as a proxy.
    *
    * @throws UsageException if the flag requests proxy mode, because Rowan would start an empty
    *     store instead of a proxy

@@ -17,7 +17,8 @@ sealed interface Finding {
    *
    * @param origin the source of the import, or null unless the store was imported from etcd's
    *     directory or kine's table
-   * @param owner whether the store accepts writes itself. False if it is a mirror, or is frozen so that neither it nor its source accepts writes
+   * @param owner whether the store accepts writes itself. False if it is a mirror, or is frozen so
+   *     that neither it nor its source accepts writes
    */
   record RowanStore(Endpoint location, StoreSummary summary, @Nullable Origin origin, boolean owner)
       implements Finding {

@@ -21,11 +21,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A small marker file next to a SQLite store. It lists the etcd or kine data that was in the store's directory when the store was last started. Any unlisted data must have been
- * written since. Without the marker, new data couldn't be distinguished from data that an operator
- * kept on purpose.
+ * A small marker file next to a SQLite store. It lists the etcd or kine data that was in the
+ * store's directory when the store was last started. Any unlisted data must have been written
+ * since. Without the marker, new data couldn't be distinguished from data that an operator kept on
+ * purpose.
  *
- * <p>The first line is the store's cluster id, because the marker may outlive the store. Each further line describes one etcd or kine database: the revision of its latest put, followed by its {@link #name}.
+ * <p>The first line is the store's cluster id, because the marker may outlive the store. Each
+ * further line describes one etcd or kine database: the revision of its latest put, followed by its
+ * {@link #name}.
  */
 final class ForeignDataMarker {
   private static final Logger LOG = LoggerFactory.getLogger(ForeignDataMarker.class);
@@ -36,8 +39,8 @@ final class ForeignDataMarker {
   private ForeignDataMarker() {}
 
   /**
-   * Returns the revision of the latest put in each etcd or kine database that the marker lists, keyed by
-   * {@link #name}. Returns null if this store has no marker.
+   * Returns the revision of the latest put in each etcd or kine database that the marker lists,
+   * keyed by {@link #name}. Returns null if this store has no marker.
    */
   static @Nullable Map<String, Long> read(Endpoint store, RowanStore found) {
     String content = content(store);

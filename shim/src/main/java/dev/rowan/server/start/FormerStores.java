@@ -34,7 +34,8 @@ final class FormerStores {
    * Lists the files of other stores, and the {@link LastServed} records that refer to other
    * databases.
    *
-   * @param empty whether the server's store has never been written to. If false, only {@link LastServed} records are searched for, and only if the server's store is a SQLite file
+   * @param empty whether the server's store has never been written to. If false, only {@link
+   *     LastServed} records are searched for, and only if the server's store is a SQLite file
    * @param member whether the server is a quorum member, in which case other members may share the
    *     working directory
    */

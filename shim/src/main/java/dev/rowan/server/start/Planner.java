@@ -34,7 +34,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which data the server serves at startup, in every mode. The plan depends only on the flags and on the data that was found (the {@link Survey}), and follows three rules:
+ * Decides which data the server serves at startup, in every mode. The plan depends only on the
+ * flags and on the data that was found (the {@link Survey}), and follows three rules:
  *
  * <ol>
  *   <li>An empty store is never started next to other data, or instead of a store that vanished,
@@ -69,7 +70,10 @@ final class Planner {
   }
 
   /**
-   * Returns the {@link Origin} to record for a store that is served even though kine's table also has data, or null if the recorded one needs no update. Recording it preserves the operator's choice of the store over kine's table. That choice applies until a client writes to kine's table again.
+   * Returns the {@link Origin} to record for a store that is served even though kine's table also
+   * has data, or null if the recorded one needs no update. Recording it preserves the operator's
+   * choice of the store over kine's table. That choice applies until a client writes to kine's
+   * table again.
    */
   static @Nullable Origin originToRecord(Survey survey, StartFlags flags, long revision) {
     KineData kine = survey.kineAt(survey.kineEndpoint());
@@ -134,7 +138,10 @@ final class Planner {
         : List.copyOf(survey.otherStores().stream().filter(store -> !store.wasServed()).toList());
   }
 
-  /** Returns the plan for a store that replaces kine but is not at the configured endpoint (see {@link Survey#displaced}). */
+  /**
+   * Returns the plan for a store that replaces kine but is not at the configured endpoint (see
+   * {@link Survey#displaced}).
+   */
   private StartPlan displaced(RowanStore store) {
     if (isOutdatedImport(store)) {
       return new ImportKine(survey.endpoint(), store.location());

@@ -24,7 +24,8 @@ sealed interface StartPlan {
   /**
    * Serves existing data.
    *
-   * @param unused etcd or kine data that won't be served, although it may contain writes that the store lacks
+   * @param unused etcd or kine data that won't be served, although it may contain writes that the
+   *     store lacks
    */
   record Serve(Endpoint store, String reason, List<Foreign> unused) implements Open {}
 
@@ -78,7 +79,10 @@ sealed interface StartPlan {
    */
   record NotMember(RowanStore store) implements Refuse {}
 
-  /** A running quorum refused this server as a member at an earlier startup. The server has no data and was now started without the quorum flags, so it would create a second store. */
+  /**
+   * A running quorum refused this server as a member at an earlier startup. The server has no data
+   * and was now started without the quorum flags, so it would create a second store.
+   */
   record RefusedMember() implements Refuse {}
 
   /** A location that could contain the store cannot be read or replaced. */

@@ -378,7 +378,8 @@ final class StartRefusals {
   }
 
   /**
-   * Returns the option "--wal-dir DIR" if etcd's WAL is outside its data directory. The operator must fill in DIR, because Rowan doesn't know the location.
+   * Returns the option "--wal-dir DIR" if etcd's WAL is outside its data directory. The operator
+   * must fill in DIR, because Rowan doesn't know the location.
    */
   private static String walOption(EtcdData etcd) {
     return EtcdDataDirectory.lacksLog(etcd.directory()) ? " --wal-dir DIR" : "";
@@ -396,7 +397,8 @@ final class StartRefusals {
       command += "sqlite://" + quoted(file(kine.location()));
     }
     if (survey.endpoint() instanceof Endpoint.Server) {
-      // The message says "URL" instead of the actual endpoint, because only the operator knows the full URL, including the
+      // The message says "URL" instead of the actual endpoint, because only the operator knows the
+      // full URL, including the
       // password.
       return command + " --endpoint URL. URL is the endpoint of this server";
     }

@@ -61,9 +61,10 @@ import org.slf4j.LoggerFactory;
  * Executes the {@link StartPlan} of a server, in every mode. Used by the thread that starts the
  * server.
  *
- * <p>The {@link Surveyor} inspects the existing data without taking a lock, so another process may change that data afterwards. Each
- * step therefore checks again: a bulk load commits only into an empty store, and the plan is
- * recomputed under the lock both when kine's file is replaced and when a store is opened.
+ * <p>The {@link Surveyor} inspects the existing data without taking a lock, so another process may
+ * change that data afterwards. Each step therefore checks again: a bulk load commits only into an
+ * empty store, and the plan is recomputed under the lock both when kine's file is replaced and when
+ * a store is opened.
  *
  * <p>Startup waits indefinitely for an unavailable database server, because a supervisor would only
  * restart the process, with growing delays. Errors that an operator must fix, such as a wrong

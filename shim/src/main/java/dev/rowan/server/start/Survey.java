@@ -14,18 +14,21 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data found at startup in every location that could contain the store: Rowan stores, etcd data directories and kine tables.
+ * The data found at startup in every location that could contain the store: Rowan stores, etcd data
+ * directories and kine tables.
  *
  * @param endpoint the location of the store according to the flags
  * @param kineEndpoint the location where kine would keep its data with the same flags
  * @param named the store at the endpoint, or the failure to read it; null if there is no store
  * @param displaced like {@code named}, but for the location that earlier versions used when they
  *     replaced kine: the staging file, or the database {@code rowan}
- * @param neighbours the etcd data, kine tables and other Rowan stores that were found besides this store, in the order in which messages list them
+ * @param neighbours the etcd data, kine tables and other Rowan stores that were found besides this
+ *     store, in the order in which messages list them
  * @param source the current state of the data that the store was imported from, or another store
  *     that has replaced that data; null if the data no longer exists
  * @param memberDirectory whether a quorum member's log is next to the store
- * @param refusedMember whether the store's directory records that a running quorum refused this server as a member
+ * @param refusedMember whether the store's directory records that a running quorum refused this
+ *     server as a member
  * @param lastNeighbours the {@link ForeignDataMarker} from the previous startup; null if there is
  *     none
  * @param vanished the record of a store that disappeared from the endpoint while it was being

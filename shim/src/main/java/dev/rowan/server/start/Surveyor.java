@@ -92,8 +92,8 @@ final class Surveyor {
   }
 
   /**
-   * Makes {@link #survey()} also look for a store in the default location. That location is used by a server without
-   * --name, and is the default target of an import.
+   * Makes {@link #survey()} also look for a store in the default location. That location is used by
+   * a server without --name, and is the default target of an import.
    *
    * @param served whether to report a store in that location even if it has been served before.
    *     Applies only if this server has no store of its own
@@ -125,8 +125,8 @@ final class Surveyor {
   }
 
   /**
-   * Inspects the existing data again after a store has been opened. The opened store's in-memory state is used, so
-   * its database isn't read again.
+   * Inspects the existing data again after a store has been opened. The opened store's in-memory
+   * state is used, so its database isn't read again.
    */
   Survey survey(Survey before, Endpoint location, Store opened) throws LogException {
     if (location.equals(endpoint)) {
@@ -219,7 +219,8 @@ final class Surveyor {
 
   private @Nullable Unreadable unreadable(Endpoint location, LogException cause)
       throws LogException {
-    // Ignore the error if the store is in the database that the URL names when libpq's environment variables are ignored. Those variables may point to a different, unreachable database.
+    // Ignore the error if the store is in the database that the URL names when libpq's environment
+    // variables are ignored. Those variables may point to a different, unreachable database.
     if (location instanceof Endpoint.Server
         && (isElsewhere(endpoint) || isElsewhere(formerDatabase))) {
       return null;
@@ -265,7 +266,8 @@ final class Surveyor {
 
   /**
    * Looks in the same directory for a store that was imported from kine under the default file
-   * name. An import uses that name if it prepares the store for a regular server rather than for {@code rowan kine}.
+   * name. An import uses that name if it prepares the store for a regular server rather than for
+   * {@code rowan kine}.
    */
   private void addImported(List<Finding> found, Path file) throws LogException {
     if (!file.endsWith(Endpoint.DEFAULT_FILE)

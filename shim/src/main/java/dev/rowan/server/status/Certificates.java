@@ -38,7 +38,10 @@ import org.slf4j.LoggerFactory;
 public final class Certificates {
   private static final Logger LOG = LoggerFactory.getLogger(Certificates.class);
 
-  /** How often to log a warning about a certificate that has a problem, such as an approaching expiry. */
+  /**
+   * How often to log a warning about a certificate that has a problem, such as an approaching
+   * expiry.
+   */
   public static final Duration WARNING_PERIOD = Duration.ofHours(1);
 
   private final List<Source> sources = new ArrayList<>();
@@ -83,7 +86,10 @@ public final class Certificates {
     }
   }
 
-  /** Returns the file that a database option such as sslrootcert names, or null if the option is unset or isn't an existing file, like the value "system". */
+  /**
+   * Returns the file that a database option such as sslrootcert names, or null if the option is
+   * unset or isn't an existing file, like the value "system".
+   */
   private static @Nullable Path existing(@Nullable String name) {
     return name != null && new File(name).isFile() ? Path.of(name) : null;
   }
@@ -109,7 +115,8 @@ public final class Certificates {
   }
 
   /**
-   * Returns the validity of each file. A file that has never been readable is omitted, because the component that uses the file reports the error.
+   * Returns the validity of each file. A file that has never been readable is omitted, because the
+   * component that uses the file reports the error.
    */
   List<CertificateStatus> read() {
     List<CertificateStatus> all = new ArrayList<>();
@@ -135,7 +142,8 @@ public final class Certificates {
             ? PemFiles.certificates(source.file)
             : PemFiles.keyPair(source.file, source.key).chain();
     Comparator<X509Certificate> byExpiry = Comparator.comparing(X509Certificate::getNotAfter);
-    // A CA bundle often contains an expired CA as well as its successor, so use the bundle's latest expiry.
+    // A CA bundle often contains an expired CA as well as its successor, so use the bundle's latest
+    // expiry.
     X509Certificate decisive =
         source.authorities
             ? Collections.max(certificates, byExpiry)

@@ -48,8 +48,8 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
   /**
    * Creates the service.
    *
-   * @param surroundings supplies a partial status that describes the server's mode, members, backup and mirror;
-   *     must not block
+   * @param surroundings supplies a partial status that describes the server's mode, members, backup
+   *     and mirror; must not block
    * @param threads an executor whose threads may block on file I/O
    */
   public DiagnosticsService(

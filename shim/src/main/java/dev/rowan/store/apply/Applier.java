@@ -286,7 +286,8 @@ public final class Applier {
   private Integer expire(Command.ExpireLeases expire) {
     List<Lease> ended = leases.expired(expire.leasesMax(), expire.overdue());
     if (!mirror.owns()) {
-      // Don't expire these leases. A mirror's leases expire at its source, and no leases expire while the store is frozen (neither it nor its source accepts writes).
+      // Don't expire these leases. A mirror's leases expire at its source, and no leases expire
+      // while the store is frozen (neither it nor its source accepts writes).
       ended.forEach(leases::renew);
       return 0;
     }
@@ -298,7 +299,10 @@ public final class Applier {
     return revoked.size();
   }
 
-  /** Returns as many leases from the front of the list as can have their keys deleted in one commit, and at least one. The next check for expired leases finds the rest. */
+  /**
+   * Returns as many leases from the front of the list as can have their keys deleted in one commit,
+   * and at least one. The next check for expired leases finds the rest.
+   */
   private static List<Lease> withinChangeLimit(List<Lease> ended) {
     long keys = 0;
     for (int i = 0; i < ended.size(); i++) {

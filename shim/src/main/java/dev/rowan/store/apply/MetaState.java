@@ -15,8 +15,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The store's state other than its keys: leases, users and roles, alarms, the downgrade target, a mirror's ownership and the fair quota policy's {@link Baseline}. Each component stores meta rows in its own buckets. Runs on
- * the sequencer's thread.
+ * The store's state other than its keys: leases, users and roles, alarms, the downgrade target, a
+ * mirror's ownership and the fair quota policy's {@link Baseline}. Each component stores meta rows
+ * in its own buckets. Runs on the sequencer's thread.
  *
  * <p>{@link #rollback} undoes the changes since the last {@link #commit}.
  */

@@ -40,7 +40,9 @@ public final class OwnershipStore {
   }
 
   /**
-   * Makes this instance fail if another instance turns the store into a mirror or stops it from accepting writes. This instance has no connection to a source, so it would otherwise serve stale reads.
+   * Makes this instance fail if another instance turns the store into a mirror or stops it from
+   * accepting writes. This instance has no connection to a source, so it would otherwise serve
+   * stale reads.
    */
   public void requireOwner() {
     ownerOnly = true;

@@ -200,7 +200,8 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
   }
 
   /**
-   * Adds a meta row without interpreting its content. Does nothing if a command in this batch has already set the same row.
+   * Adds a meta row without interpreting its content. Does nothing if a command in this batch has
+   * already set the same row.
    */
   public void addMeta(MetaRow row) {
     meta.putIfAbsent(new MetaKey(row.bucket(), row.id()), row);

@@ -229,7 +229,8 @@ public final class TxnApplier {
     if (lease == null) {
       throw EtcdError.LEASE_NOT_FOUND.exception();
     }
-    // When a lease expires, all of its keys are deleted in one revision. An expiry can't be rejected, so enforce the limit on changes per revision now.
+    // When a lease expires, all of its keys are deleted in one revision. An expiry can't be
+    // rejected, so enforce the limit on changes per revision now.
     if (!lease.keys().contains(request.getKey())) {
       checkChangeCount(lease.keys().size() + 1L);
     }

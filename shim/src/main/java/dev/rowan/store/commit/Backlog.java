@@ -56,7 +56,10 @@ final class Backlog {
    */
   private static final double RETURNING_CLIENT_FRACTION = 0.9;
 
-  /** The number of batches that are committed without a delay after a delay has failed to collect even half of the expected commands. */
+  /**
+   * The number of batches that are committed without a delay after a delay has failed to collect
+   * even half of the expected commands.
+   */
   private static final int UNDELAYED_BATCHES = 32;
 
   private final ReentrantLock lock = new ReentrantLock();

@@ -372,8 +372,8 @@ final class BatchCommit {
    *
    * @param waiting the batch's commands, which are failed and removed if the outcome can't be
    *     determined
-   * @return true if a failover recovery ran between two attempts. The batch has then been read back from the log and
-   *     published
+   * @return true if a failover recovery ran between two attempts. The batch has then been read back
+   *     from the log and published
    */
   private boolean appendUntilKnown(Batch batch, List<QueuedCommand<?>> waiting)
       throws LogException, InterruptedException {

@@ -20,7 +20,10 @@ import java.util.function.LongSupplier;
  * </pre>
  */
 final class LeaseGrace {
-  /** A round of work that takes longer than this counts as an outage even if it succeeds, because it delays lease renewals. */
+  /**
+   * A round of work that takes longer than this counts as an outage even if it succeeds, because it
+   * delays lease renewals.
+   */
   static final Duration STALLED = Duration.ofSeconds(1);
 
   private final Lessor leases;

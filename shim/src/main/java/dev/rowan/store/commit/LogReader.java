@@ -251,7 +251,8 @@ final class LogReader {
   }
 
   /**
-   * Attaches the keys that were read before their leases. Keys can arrive first because leases are meta rows, which are on the last page of changes.
+   * Attaches the keys that were read before their leases. Keys can arrive first because leases are
+   * meta rows, which are on the last page of changes.
    */
   private void attach() {
     for (LogRow row : unattached) {

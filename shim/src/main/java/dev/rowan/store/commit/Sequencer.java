@@ -407,8 +407,8 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   /**
-   * Removes part of the {@link Garbage}, the rows that compaction has made unreadable. Once the last part is removed, the index
-   * drops the corresponding entries.
+   * Removes part of the {@link Garbage}, the rows that compaction has made unreadable. Once the
+   * last part is removed, the index drops the corresponding entries.
    *
    * @param from the index of the first unit of garbage to remove
    * @param to the index just past the last unit to remove

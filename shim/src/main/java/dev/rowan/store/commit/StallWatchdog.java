@@ -18,7 +18,8 @@ final class StallWatchdog {
   static final Duration PERIOD = Duration.ofSeconds(1);
 
   /**
-   * The sequencer is considered busy rather than stalled if it uses at least this much CPU time between two checks.
+   * The sequencer is considered busy rather than stalled if it uses at least this much CPU time
+   * between two checks.
    */
   private static final Duration COMPUTING_MIN = PERIOD.dividedBy(20);
 

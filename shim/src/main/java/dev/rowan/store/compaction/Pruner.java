@@ -58,7 +58,10 @@ public final class Pruner {
   /** Pause before a failed step is retried. */
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
-  /** How long a {@link PruningHold} that yields to urgent pruning may still delay it. Pruning is urgent while a client is waiting for it. */
+  /**
+   * How long a {@link PruningHold} that yields to urgent pruning may still delay it. Pruning is
+   * urgent while a client is waiting for it.
+   */
   private static final Duration URGENT_MAX = Duration.ofSeconds(2);
 
   private final KeyIndex index;

@@ -68,7 +68,9 @@ public final class Failover {
   /** The failover rows, which are at least as recent as this instance's published head. */
   private volatile FailoverRows rows;
 
-  /** The database server to which the log's calls were last restricted ({@link FailoverLog#bind}). */
+  /**
+   * The database server to which the log's calls were last restricted ({@link FailoverLog#bind}).
+   */
   private Primary primary;
 
   private final AtomicInteger serverChanges = new AtomicInteger();
@@ -457,7 +459,8 @@ public final class Failover {
   }
 
   /**
-   * Returns the next batches to replay, or null if there are none or they must not be replayed, for example because the outage has lasted too long.
+   * Returns the next batches to replay, or null if there are none or they must not be replayed, for
+   * example because the outage has lasted too long.
    */
   ReplayBuffer.@Nullable Entry replayable(Inspected state) {
     ReplayBuffer.Entry next = buffer == null ? null : buffer.after(state.head());

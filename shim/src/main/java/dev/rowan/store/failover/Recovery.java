@@ -84,8 +84,8 @@ final class Recovery {
   private FailoverRows rows;
 
   /**
-   * When the recovery last made progress: either the log advanced towards a head that an instance had
-   * reported, or another instance reported its head.
+   * When the recovery last made progress: either the log advanced towards a head that an instance
+   * had reported, or another instance reported its head.
    */
   private long progressNanos;
 
@@ -298,9 +298,10 @@ final class Recovery {
   }
 
   /**
-   * Returns whether every acknowledged write must have been seen by a registered instance, so that the instances' reports reveal any lost write. The result is false if no
-   * instance is registered, because an instance may have started, written and stopped unnoticed. It
-   * is also false while an earlier Rowan version is running, because such instances never register.
+   * Returns whether every acknowledged write must have been seen by a registered instance, so that
+   * the instances' reports reveal any lost write. The result is false if no instance is registered,
+   * because an instance may have started, written and stopped unnoticed. It is also false while an
+   * earlier Rowan version is running, because such instances never register.
    */
   private boolean hasWitnesses() {
     return !rows.registered().isEmpty() && !failover.sharesWithEarlierVersion();

@@ -286,7 +286,8 @@ public final class HistoryManifests {
   }
 
   private void add(LogRow row, @Nullable Omission omission) {
-    // Mark the key as seen immediately, because the whole page is read again if a later row turns out to have been deleted. The key would otherwise be added twice.
+    // Mark the key as seen immediately, because the whole page is read again if a later row turns
+    // out to have been deleted. The key would otherwise be added twice.
     seen.add(row.key());
     KubernetesObject object = KubernetesObject.of(row.key(), row.value());
     if (object == null) {

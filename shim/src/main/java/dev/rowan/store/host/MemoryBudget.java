@@ -10,7 +10,8 @@ import dev.rowan.support.Memory;
  * @param queueBytes the limit for writes waiting to be committed. The same limit applies to events
  *     queued for watchers
  * @param responseBytes the limit for all responses under construction
- * @param manifestBytes the limit for the Kubernetes objects that all manifests requests keep in memory
+ * @param manifestBytes the limit for the Kubernetes objects that all manifests requests keep in
+ *     memory
  */
 public record MemoryBudget(
     long cacheBytes, long queueBytes, long responseBytes, long manifestBytes) {
@@ -37,14 +38,19 @@ public record MemoryBudget(
    */
   private static final long RESERVED_BYTES = 18L << 20;
 
-  /** The additional heap that is reserved for each of these features: quorum membership, continuous backup and history. */
+  /**
+   * The additional heap that is reserved for each of these features: quorum membership, continuous
+   * backup and history.
+   */
   private static final long FEATURE_BYTES = 6L << 20;
 
   /** The heap that one change needs until its revision has been committed and published. */
   private static final long CHANGE_BYTES = 700;
 
   /**
-   * The maximum number of keys that one request may change. It is normally the number of sub-revisions that a row id can encode, but the small memory profile may lack the heap for that many.
+   * The maximum number of keys that one request may change. It is normally the number of
+   * sub-revisions that a row id can encode, but the small memory profile may lack the heap for that
+   * many.
    */
   public static final long CHANGES_MAX =
       Memory.isSmallProfile()
@@ -63,7 +69,8 @@ public record MemoryBudget(
   /**
    * Like {@link #ofHeap()}, for a server with features that need heap of their own.
    *
-   * @param features how many of these features are enabled: quorum membership, continuous backup and history
+   * @param features how many of these features are enabled: quorum membership, continuous backup
+   *     and history
    */
   public static MemoryBudget ofHeap(int features) {
     long heap = Runtime.getRuntime().maxMemory();

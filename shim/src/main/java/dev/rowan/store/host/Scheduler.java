@@ -5,9 +5,9 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs tasks from other packages on a store's threads, so that the tasks stop when the store is closed.
- * The methods that run a single task throw {@link RejectedExecutionException} if the store is
- * closed or too many tasks are queued. Thread-safe.
+ * Runs tasks from other packages on a store's threads, so that the tasks stop when the store is
+ * closed. The methods that run a single task throw {@link RejectedExecutionException} if the store
+ * is closed or too many tasks are queued. Thread-safe.
  */
 public final class Scheduler {
   private final Threads threads;

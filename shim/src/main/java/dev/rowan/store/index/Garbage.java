@@ -37,7 +37,10 @@ public final class Garbage {
     return keys;
   }
 
-  /** Returns the key after which the search for more garbage must resume, or null if no garbage remains. */
+  /**
+   * Returns the key after which the search for more garbage must resume, or null if no garbage
+   * remains.
+   */
   public byte @Nullable [] next() {
     return next;
   }

@@ -52,7 +52,9 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
   private static final int RUN_RATIO = 4;
 
   /**
-   * Replaces {@link #RUN_RATIO} once the rows could fill a quarter of the heap. The higher ratio saves memory, so that a heap that is large enough to serve a store is also large enough to load it.
+   * Replaces {@link #RUN_RATIO} once the rows could fill a quarter of the heap. The higher ratio
+   * saves memory, so that a heap that is large enough to serve a store is also large enough to load
+   * it.
    */
   private static final int TIGHT_RUN_RATIO = 16;
 
@@ -175,7 +177,8 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
       }
       if (order == 0) {
         entry = older[next].followedBy(entry);
-        // Release the merged entries now, or the heap would hold two copies of all revisions until the merge has finished.
+        // Release the merged entries now, or the heap would hold two copies of all revisions until
+        // the merge has finished.
         older[next++] = null;
         newer[i] = null;
       }

@@ -194,7 +194,8 @@ final class KeyTree {
   }
 
   /**
-   * Recomputes {@code garbageFrom} along the path after an entry was shortened or removed. A node is skipped if its bound comes from a different entry, because it then stays the same.
+   * Recomputes {@code garbageFrom} along the path after an entry was shortened or removed. A node
+   * is skipped if its bound comes from a different entry, because it then stays the same.
    */
   private void recomputeGarbageBounds(long before) {
     if (leaf.garbageFrom < before) {

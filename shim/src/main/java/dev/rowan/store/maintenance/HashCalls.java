@@ -65,7 +65,10 @@ public final class HashCalls {
     this.timeoutNanos = timeout.toNanos();
   }
 
-  /** Hashes the whole store except the meta row that holds the Raft term, which changes at every startup. */
+  /**
+   * Hashes the whole store except the meta row that holds the Raft term, which changes at every
+   * startup.
+   */
   public void hash(StreamObserver<HashResponse> reply) {
     runAsLongTask(
         () -> {

@@ -106,7 +106,8 @@ public final class KvHasher {
   }
 
   /**
-   * Computes a CRC-32C over all rows and meta rows, except the meta rows in the given bucket and those that are used to detect lost commits ({@link RewindableLog#BUCKET}).
+   * Computes a CRC-32C over all rows and meta rows, except the meta rows in the given bucket and
+   * those that are used to detect lost commits ({@link RewindableLog#BUCKET}).
    */
   int hashAll(String excludedBucket) throws LogException {
     RowChecksum checksum = new RowChecksum();

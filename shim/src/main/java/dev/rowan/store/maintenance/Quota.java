@@ -27,7 +27,9 @@ import org.slf4j.LoggerFactory;
  * Thread-safe.
  *
  * <p>The quota applies to the space in use, because databases reuse freed space, so a compaction
- * makes room even without defragmentation. {@link StoreSize} measures that space once per second while there are writes, and adds the commits made since then. Concurrent requests may together exceed the quota.
+ * makes room even without defragmentation. {@link StoreSize} measures that space once per second
+ * while there are writes, and adds the commits made since then. Concurrent requests may together
+ * exceed the quota.
  */
 public final class Quota {
   /** The default quota, which is the same as etcd's. */

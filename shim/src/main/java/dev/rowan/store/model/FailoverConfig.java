@@ -8,7 +8,8 @@ import java.time.Duration;
  *
  * @param stops whether possible data loss makes the store shut down instead of skipping revisions
  * @param replays whether the store replays the batches that a promoted standby is missing
- * @param reportWait how long the store waits after a failover for the other instances to report how far they had read the log
+ * @param reportWait how long the store waits after a failover for the other instances to report how
+ *     far they had read the log
  * @param applyWait how long a replica's log must remain unchanged before the replica is assumed to
  *     have applied all writes
  * @param outageMax the longest database outage after which batches are still replayed

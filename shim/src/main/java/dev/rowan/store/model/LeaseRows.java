@@ -21,18 +21,18 @@ public final class LeaseRows {
   public static final String BUCKET = "lease";
 
   /**
-   * The maximum number of leases in one notice row (see {@link #renewals}). The row's id contains the lease ids,
-   * and PostgreSQL can only index values of up to 2,700 bytes.
+   * The maximum number of leases in one notice row (see {@link #renewals}). The row's id contains
+   * the lease ids, and PostgreSQL can only index values of up to 2,700 bytes.
    */
   private static final int RENEWALS_MAX = 256;
 
   private LeaseRows() {}
 
   /**
-   * Encodes a batch's lease renewals as notices, which are short-lived meta rows that inform the other instances. Each row id contains the batch's position and
-   * the renewed lease ids. The lease rows aren't updated in place, because updates slow down as
-   * dead tuples accumulate. PostgreSQL can't vacuum those tuples while any older transaction is
-   * open.
+   * Encodes a batch's lease renewals as notices, which are short-lived meta rows that inform the
+   * other instances. Each row id contains the batch's position and the renewed lease ids. The lease
+   * rows aren't updated in place, because updates slow down as dead tuples accumulate. PostgreSQL
+   * can't vacuum those tuples while any older transaction is open.
    */
   public static List<MetaRow> renewals(long position, Collection<Long> leaseIds) {
     List<MetaRow> rows = new ArrayList<>();

@@ -12,7 +12,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meta rows of a current or former mirror: its {@link Ownership}, and the other state that its instances share, such as the {@link CopyGaps}. These rows are excluded from snapshots, copies and archives.
+ * The meta rows of a current or former mirror: its {@link Ownership}, and the other state that its
+ * instances share, such as the {@link CopyGaps}. These rows are excluded from snapshots, copies and
+ * archives.
  */
 public final class MirrorRows {
   /** The meta bucket that contains these rows. */
@@ -27,7 +29,8 @@ public final class MirrorRows {
   private MirrorRows() {}
 
   /**
-   * Decodes the ranges of revisions that the source compacted before the mirror could copy them, oldest first.
+   * Decodes the ranges of revisions that the source compacted before the mirror could copy them,
+   * oldest first.
    *
    * @param blob the row's content, or null if the store has no such row
    */

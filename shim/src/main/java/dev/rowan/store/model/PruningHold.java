@@ -1,8 +1,8 @@
 package dev.rowan.store.model;
 
 /**
- * A reader's temporary hold on a revision, which keeps this instance from pruning the rows that the reader still needs. Other instances that share the log are unaware of
- * it. Thread-safe.
+ * A reader's temporary hold on a revision, which keeps this instance from pruning the rows that the
+ * reader still needs. Other instances that share the log are unaware of it. Thread-safe.
  */
 public interface PruningHold extends AutoCloseable {
   /** Returns whether the hold still protects its rows from pruning. */

@@ -22,7 +22,8 @@ public final class ResourceName {
   private static final ByteString SERVICES = ByteString.copyFromUtf8("services/");
 
   /**
-   * The number of resource prefixes that {@link #countingPrefix} allows beyond its limit. Once that limit is reached, keys in new namespaces are counted under their resource instead.
+   * The number of resource prefixes that {@link #countingPrefix} allows beyond its limit. Once that
+   * limit is reached, keys in new namespaces are counted under their resource instead.
    */
   static final int EXTRA_RESOURCES_MAX = 1_000;
 
@@ -63,7 +64,8 @@ public final class ResourceName {
    * last resort the empty prefix.
    *
    * @param known the prefixes that are already being counted
-   * @param max the maximum number of prefixes, which resource prefixes may exceed by {@link #EXTRA_RESOURCES_MAX}
+   * @param max the maximum number of prefixes, which resource prefixes may exceed by {@link
+   *     #EXTRA_RESOURCES_MAX}
    */
   public static ByteString countingPrefix(ByteString key, Set<ByteString> known, int max) {
     int resource = length(key);

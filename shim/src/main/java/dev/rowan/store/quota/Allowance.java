@@ -5,7 +5,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Defines, for each kind of write, how full the store may get before that write is refused. An
  * offender is a key owner whose growth has filled the store. Its growth is stopped below {@link
- * QuotaLevel#WRITES_END}, so that the reserve, which is the part of the quota above that level, remains available to other key owners.
+ * QuotaLevel#WRITES_END}, so that the reserve, which is the part of the quota above that level,
+ * remains available to other key owners.
  */
 enum Allowance {
   /** A regular write, without a quota exemption, to a key prefix that isn't being restricted. */
@@ -23,7 +24,10 @@ enum Allowance {
    */
   OFFENDER_GROWS(QuotaLevel.CROWDED, QuotaLevel.OFFENDER_GROWTH_ENDS),
 
-  /** An exempt update that is part of a cleanup (the deletion of Kubernetes objects) and isn't covered by {@link #OFFENDER_GROWS}. */
+  /**
+   * An exempt update that is part of a cleanup (the deletion of Kubernetes objects) and isn't
+   * covered by {@link #OFFENDER_GROWS}.
+   */
   CLEANUP(QuotaLevel.CROWDED, QuotaLevel.CLEANUP_ENDS),
 
   /** A Kubernetes Lease renewal that is part of a flood of renewals. */

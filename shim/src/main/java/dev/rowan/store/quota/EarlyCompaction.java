@@ -17,7 +17,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Compacts a store that is near its quota, without waiting for kube-apiserver or an operator to do
  * so. Cleaning up after a flood of writes needs space, because deleting an object that has a
- * finalizer rewrites the object. Without early compaction, those rewrites would exhaust the space that is reserved for them above {@link QuotaLevel#WRITES_END}. The timer thread calls {@link #step}.
+ * finalizer rewrites the object. Without early compaction, those rewrites would exhaust the space
+ * that is reserved for them above {@link QuotaLevel#WRITES_END}. The timer thread calls {@link
+ * #step}.
  */
 public final class EarlyCompaction {
   /**

@@ -11,9 +11,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reason why a put is exempt from the normal quota rules. An exempt put may use the quota's reserve (the space above {@link QuotaLevel#WRITES_END}), even if other writes to the same key prefix are refused. Kubernetes needs such puts to
- * delete most objects, and to renew the leases of nodes and controllers. A key with too many
- * revisions loses its exemption, because a runaway client can send the same kinds of update.
+ * The reason why a put is exempt from the normal quota rules. An exempt put may use the quota's
+ * reserve (the space above {@link QuotaLevel#WRITES_END}), even if other writes to the same key
+ * prefix are refused. Kubernetes needs such puts to delete most objects, and to renew the leases of
+ * nodes and controllers. A key with too many revisions loses its exemption, because a runaway
+ * client can send the same kinds of update.
  */
 enum Exemption {
   NONE,
@@ -33,7 +35,8 @@ enum Exemption {
   TERMINATES,
 
   /**
-   * The update is to an encrypted object, and its size suggests that it may be part of the object's deletion.
+   * The update is to an encrypted object, and its size suggests that it may be part of the object's
+   * deletion.
    */
   ENCRYPTED,
 

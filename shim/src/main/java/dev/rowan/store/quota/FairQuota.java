@@ -243,7 +243,9 @@ public final class FairQuota {
   }
 
   /**
-   * Returns whether a put is a Lease update that is allowed to exceed a prefix limit. Deleting objects rewrites them, which can push a tenant over its limit, and the tenant's nodes and controllers must keep working for the deletions to finish.
+   * Returns whether a put is a Lease update that is allowed to exceed a prefix limit. Deleting
+   * objects rewrites them, which can push a tenant over its limit, and the tenant's nodes and
+   * controllers must keep working for the deletions to finish.
    */
   private static boolean isNeededLease(PutRequest put, long excess, long limit, KeyIndexView view) {
     return Exemption.isLease(put)
@@ -302,7 +304,8 @@ public final class FairQuota {
     long usedBytes = now.usedBytes();
     long roomBytes = Math.max(quotaBytes / 100, QuotaLevel.WRITES_END.of(quotaBytes) - usedBytes);
     boolean crowded = usedBytes >= QuotaLevel.CROWDED.of(quotaBytes);
-    // From the CROWDED level onwards, assume no compression, because a flood may compress less well than
+    // From the CROWDED level onwards, assume no compression, because a flood may compress less well
+    // than
     // earlier data.
     double compression = Math.min(now.compressionSince(since), crowded ? 1 : Double.MAX_VALUE);
     return Offenders.find(now, since, (long) (roomBytes * compression), crowded);
@@ -366,8 +369,9 @@ public final class FairQuota {
   }
 
   /**
-   * Returns whether a write may be a routine update rather than part of a flood, such as a pod update in a store that has slowly become almost full. Such a write is admitted, and an urgent compaction then
-   * frees the old revisions.
+   * Returns whether a write may be a routine update rather than part of a flood, such as a pod
+   * update in a store that has slowly become almost full. Such a write is admitted, and an urgent
+   * compaction then frees the old revisions.
    */
   private boolean isChurn(@Nullable KeyEntry before) {
     return (before == null || before.changesKept() <= Exemption.REVISIONS_MAX)
@@ -420,7 +424,8 @@ public final class FairQuota {
       offenders(now, since)
           .forEach((owner, excess) -> {
             KeyIndexView.Bytes bytes = owner.bytes(view);
-            // A key prefix that has grown only through routine updates isn't reported, because its writes are at most
+            // A key prefix that has grown only through routine updates isn't reported, because its
+            // writes are at most
             // delayed until the next compaction.
             if (bytes.reclaimable() <= excess || owner.singleKey() || refusals.wasRefused(owner)) {
               state.addRefused(owner.message(bytes.kept()));
@@ -438,8 +443,8 @@ public final class FairQuota {
   }
 
   /**
-   * Counts and logs a quota error that is returned to a client of this instance. May be called from any
-   * thread.
+   * Counts and logs a quota error that is returned to a client of this instance. May be called from
+   * any thread.
    */
   public void noteRefusal(EtcdException refusal) {
     refusals.note(refusal);

@@ -42,7 +42,8 @@ final class Offenders {
    * by which its resource's growth exceeds the remaining space.
    *
    * @param roomBytes the remaining space, in bytes as the index counts them
-   * @param crowded whether the store has reached {@link QuotaLevel#CROWDED}, where several resources can also be offenders because of their combined growth
+   * @param crowded whether the store has reached {@link QuotaLevel#CROWDED}, where several
+   *     resources can also be offenders because of their combined growth
    */
   static Map<KeyOwner, Long> find(Usage now, Usage baseline, long roomBytes, boolean crowded) {
     var offenders = new Offenders(roomBytes);

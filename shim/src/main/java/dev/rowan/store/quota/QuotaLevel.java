@@ -6,8 +6,8 @@ package dev.rowan.store.quota;
  */
 enum QuotaLevel {
   /**
-   * Below this level, the {@link Baseline} is removed. The gap between this level and the next absorbs
-   * measurement errors.
+   * Below this level, the {@link Baseline} is removed. The gap between this level and the next
+   * absorbs measurement errors.
    */
   RELAXED(0.68),
 
@@ -33,7 +33,9 @@ enum QuotaLevel {
   URGENT(0.875),
 
   /**
-   * At this level, writes to several resources can be refused if together they have grown too much. Updates that are needed to delete objects wait if a compaction can free space, which leaves the remaining space for other writes.
+   * At this level, writes to several resources can be refused if together they have grown too much.
+   * Updates that are needed to delete objects wait if a compaction can free space, which leaves the
+   * remaining space for other writes.
    */
   CROWDED(0.9),
 
@@ -47,7 +49,9 @@ enum QuotaLevel {
   /** At this level, ordinary writes are refused. */
   WRITES_END(0.95),
 
-  /** At this level, new etcd leases and the updates that are needed to delete objects are refused. */
+  /**
+   * At this level, new etcd leases and the updates that are needed to delete objects are refused.
+   */
   CLEANUP_ENDS(0.98),
 
   /** At this level, even writes to Kubernetes Lease objects are refused. */

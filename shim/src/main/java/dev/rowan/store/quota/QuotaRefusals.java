@@ -49,7 +49,10 @@ final class QuotaRefusals {
   /** The write would exceed a limit set by {@code --quota-limits}. */
   record OverLimit(KeyOwner owner, long bytes, long limitBytes) implements Reason {}
 
-  /** A key owner that filled the store has also used up the extra space allowed for deleting its objects. */
+  /**
+   * A key owner that filled the store has also used up the extra space allowed for deleting its
+   * objects.
+   */
   record Cleanup(KeyOwner owner) implements Reason {}
 
   /** The store has been filled by etcd leases, which don't belong to any key prefix. */

@@ -8,8 +8,8 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The interface through which other components, such as command forwarding, submit work to the sequencer. All methods are
- * thread-safe and non-blocking.
+ * The interface through which other components, such as command forwarding, submit work to the
+ * sequencer. All methods are thread-safe and non-blocking.
  */
 public interface CommandQueue {
   /** Returns the clock that the deadlines of queued commands refer to. */

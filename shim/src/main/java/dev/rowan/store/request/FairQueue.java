@@ -114,7 +114,10 @@ public final class FairQueue<T extends QueuedWork> {
       return item;
     }
 
-    /** Removes the newest item from the namespace with the highest queued cost, within the resource with the highest queued cost. */
+    /**
+     * Removes the newest item from the namespace with the highest queued cost, within the resource
+     * with the highest queued cost.
+     */
     T removeCostliest() {
       Flow child = turns.stream().max(Comparator.comparingLong(flow -> flow.cost)).orElse(null);
       T item = child == null ? items.removeLast() : child.removeCostliest();

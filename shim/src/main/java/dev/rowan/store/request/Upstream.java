@@ -28,7 +28,8 @@ public interface Upstream {
   void published();
 
   /**
-   * Returns true if the source is responding and its events can reach this store, or if this store isn't currently following the source.
+   * Returns true if the source is responding and its events can reach this store, or if this store
+   * isn't currently following the source.
    */
   boolean hasLeader();
 

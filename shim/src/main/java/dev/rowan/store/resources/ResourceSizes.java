@@ -22,7 +22,10 @@ final class ResourceSizes {
    */
   private static final int GROUPS_MAX = 10_000;
 
-  /** A dummy suffix that extends a prefix into a key with enough path elements to determine its group. If that key still belongs to the prefix's own group, the group is contiguous. */
+  /**
+   * A dummy suffix that extends a prefix into a key with enough path elements to determine its
+   * group. If that key still belongs to the prefix's own group, the group is contiguous.
+   */
   private static final ByteString DEEPEST_SUFFIX = ByteString.copyFromUtf8("a/a/a/a");
 
   private final KeyIndexView view;

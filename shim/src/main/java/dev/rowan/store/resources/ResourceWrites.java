@@ -22,7 +22,10 @@ public final class ResourceWrites {
   /** The number of samples per minute. */
   private static final int SAMPLES = 6;
 
-  /** The maximum number of namespaces, or similar parts of a resource, that are tracked. Each uses about 200 bytes. */
+  /**
+   * The maximum number of namespaces, or similar parts of a resource, that are tracked. Each uses
+   * about 200 bytes.
+   */
   private static final int PARTS_MAX = 10_000;
 
   private final Map<ByteString, Count> parts = new ConcurrentHashMap<>();

@@ -49,7 +49,8 @@ public final class Resources {
   /**
    * Lists the resources, largest first.
    *
-   * @param prefix empty to list all resources; otherwise, the subdivisions of this prefix, such as namespaces, are listed
+   * @param prefix empty to list all resources; otherwise, the subdivisions of this prefix, such as
+   *     namespaces, are listed
    * @param readable tests whether the caller may read all keys with a given prefix
    */
   public HistoryResourcesResponse.Builder list(ByteString prefix, Predicate<ByteString> readable) {

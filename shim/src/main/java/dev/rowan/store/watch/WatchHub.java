@@ -199,7 +199,8 @@ public final class WatchHub implements CommitListener, AutoCloseable {
   }
 
   /**
-   * Cancels watchers as if the store had already been compacted at the given revision. A mirror calls this when its source has been compacted past it.
+   * Cancels watchers as if the store had already been compacted at the given revision. A mirror
+   * calls this when its source has been compacted past it.
    */
   public void skipTo(long compactRevision) {
     execute(open -> open.skipTo(compactRevision));

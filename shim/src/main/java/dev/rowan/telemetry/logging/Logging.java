@@ -62,7 +62,8 @@ public final class Logging {
           // This logger warns about each connection to a unix socket, because gRPC sets a TCP
           // option on it.
           "io.netty.bootstrap.ServerBootstrap",
-          // This logger warns if it finds no MAC address, as in a container without a network. Netty works without one.
+          // This logger warns if it finds no MAC address, as in a container without a network.
+          // Netty works without one.
           "io.netty.util.internal.MacAddressUtil",
           // This logger reports each lost database connection. Rowan logs the outage itself.
           "com.zaxxer.hikari",

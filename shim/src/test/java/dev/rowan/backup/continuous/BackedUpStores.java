@@ -157,7 +157,10 @@ abstract class BackedUpStores {
     return objects(".*/\\d{8}-.*");
   }
 
-  /** Returns the numbers of the generations that have a "ready" object, which marks their snapshot as complete. */
+  /**
+   * Returns the numbers of the generations that have a "ready" object, which marks their snapshot
+   * as complete.
+   */
   List<Long> generations() throws IOException {
     return objects(".*/ready").stream().map(Generation::number).toList();
   }

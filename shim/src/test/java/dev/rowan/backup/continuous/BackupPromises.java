@@ -66,7 +66,10 @@ final class BackupPromises {
   /** Whether the archive's writer might not have noticed yet that an archived object is missing. */
   private boolean unnoticed;
 
-  /** Whether the writer's heartbeat object still exists, without which a restore can't be expected to detect a lost object. */
+  /**
+   * Whether the writer's heartbeat object still exists, without which a restore can't be expected
+   * to detect a lost object.
+   */
   private boolean lossDetectable;
 
   ArchiveKeys savedKeys = ArchiveKeys.NONE;

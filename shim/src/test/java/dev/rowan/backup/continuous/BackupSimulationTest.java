@@ -36,7 +36,8 @@ final class BackupSimulationTest {
   }
 
   /**
-   * In the scenario with this seed, the bucket rejects one list request during the first {@code ArchiveAudit}, which checks that the archive can be restored.
+   * In the scenario with this seed, the bucket rejects one list request during the first {@code
+   * ArchiveAudit}, which checks that the archive can be restored.
    */
   @Test
   void auditInterruptedByBucketErrorIsRetriedSoon() throws Exception {

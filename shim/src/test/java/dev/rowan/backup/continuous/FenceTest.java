@@ -181,7 +181,10 @@ final class FenceTest extends BackedUpStores {
     assertThat(restored(null)).isEqualTo(copy.content());
   }
 
-  /** The member that is restarted with --force-new-cluster may have the same revision as the archive, but different data. */
+  /**
+   * The member that is restarted with --force-new-cluster may have the same revision as the
+   * archive, but different data.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void forcedNewClusterResumesBackupEvenIfArchiveIsAhead(boolean sameRevision) throws Exception {

@@ -228,7 +228,9 @@ final class SimulatedBackup {
   }
 
   /**
-   * Drops the responses to uploads of the "ready" object, which marks a new generation as usable. The writer then doesn't know that the upload succeeded, and keeps writing to the old generation.
+   * Drops the responses to uploads of the "ready" object, which marks a new generation as usable.
+   * The writer then doesn't know that the upload succeeded, and keeps writing to the old
+   * generation.
    */
   private void loseResponses() throws Exception {
     steps.add("no answer to ready");

@@ -32,7 +32,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A complete server in a {@link SimulatedBackup}. The scenario calls the backup's steps directly,
- * so that days can pass instantly. A server that simulates a shared database has two archivers, one of which is the leader.
+ * so that days can pass instantly. A server that simulates a shared database has two archivers, one
+ * of which is the leader.
  */
 final class SimulatedServer {
 

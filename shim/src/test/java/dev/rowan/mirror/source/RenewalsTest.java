@@ -178,7 +178,8 @@ class RenewalsTest {
       var _ = renewals.connections.reserve();
       failing.add(renewals.connections.areFailing());
       if (i == 1) {
-        // This connection has already passed a probe, so its failure now doesn't count towards the two consecutive failures.
+        // This connection has already passed a probe, so its failure now doesn't count towards the
+        // two consecutive failures.
         renewals.connections.check(probe);
       }
     }

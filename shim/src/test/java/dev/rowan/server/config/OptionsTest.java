@@ -214,7 +214,8 @@ class OptionsTest {
   }
 
   /**
-   * The error suggests {@code rowan kine} even if Rowan has a flag with a very similar name, such as --peer-cert-file.
+   * The error suggests {@code rowan kine} even if Rowan has a flag with a very similar name, such
+   * as --peer-cert-file.
    */
   @ParameterizedTest
   @ValueSource(strings = {"--listen-address", "--server-cert-file"})

@@ -90,8 +90,8 @@ final class LeaseGraceTest {
   }
 
   /**
-   * A quorum member that has lost leadership never sees the successful append that would end the outage, and it may
-   * be re-elected days later.
+   * A quorum member that has lost leadership never sees the successful append that would end the
+   * outage, and it may be re-elected days later.
    */
   @Test
   void outageNoLongerExtendsLeasesOnceInstanceLosesLeadership() {

@@ -145,7 +145,8 @@ final class SequencerOutageTest {
 
   /**
    * The sequencer can't tell whether its batch was committed, because another instance has written
-   * since. By the time of the next batch, the sequencer may already have read that instance's changes, so it must not expect to find new ones.
+   * since. By the time of the next batch, the sequencer may already have read that instance's
+   * changes, so it must not expect to find new ones.
    */
   @Test
   void writesContinueAfterCommitWithUnknownOutcome() throws Exception {

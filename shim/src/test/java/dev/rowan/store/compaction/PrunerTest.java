@@ -59,7 +59,8 @@ class PrunerTest {
   }
 
   /**
-   * Pruning runs in small steps, concurrently with a write. It finds the garbage in key order, but deletes the rows in revision order.
+   * Pruning runs in small steps, concurrently with a write. It finds the garbage in key order, but
+   * deletes the rows in revision order.
    */
   @Test
   void pruningLeavesOnlyReadableRows() throws Exception {

@@ -79,7 +79,10 @@ class HistoryExpiryTest {
     }
   }
 
-  /** Returns a {@link SteadyClock} that has already run long enough without a jump for expiry to rely on it. */
+  /**
+   * Returns a {@link SteadyClock} that has already run long enough without a jump for expiry to
+   * rely on it.
+   */
   private static SteadyClock steadyClock() {
     AtomicLong earlierMillis = new AtomicLong(SteadyClock.STEADY_AFTER.toMillis());
     SteadyClock clock =

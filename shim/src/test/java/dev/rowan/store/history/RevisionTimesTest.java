@@ -46,7 +46,8 @@ class RevisionTimesTest {
   }
 
   /**
-   * Only the first change in each second has a timestamp. A query by start time includes the other changes in that second, because they may have happened after the requested time.
+   * Only the first change in each second has a timestamp. A query by start time includes the other
+   * changes in that second, because they may have happened after the requested time.
    */
   @Test
   void queryByStartTimeIncludesChangesFromSameSecond() throws Exception {

@@ -50,7 +50,9 @@ final class Level {
   }
 
   /**
-   * Assigns an element to the current page if it fits. An element that doesn't fit is still assigned if the page has fewer than the minimum number of elements. The page then gets overflow pages.
+   * Assigns an element to the current page if it fits. An element that doesn't fit is still
+   * assigned if the page has fewer than the minimum number of elements. The page then gets overflow
+   * pages.
    */
   private void fit(Element element) {
     if (fittingBytes + element.bytes() <= Page.BYTES || fitting < elementsMin) {
