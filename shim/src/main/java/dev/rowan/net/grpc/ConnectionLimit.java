@@ -21,8 +21,8 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionLimit.class);
 
   /**
-   * The number of file descriptors reserved for the database and the process itself. etcd reserves
-   * the same number.
+   * The number of file descriptors reserved for the database and the process itself, in addition to
+   * those that are open at startup, such as the jars. etcd reserves the same number.
    */
   private static final int RESERVED_FILES = 150;
 
@@ -46,7 +46,8 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
   static ConnectionLimit ofProcess() {
     long max = Runtime.getRuntime().maxMemory() / HEAP_BYTES;
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
-      max = Math.min(max, unix.getMaxFileDescriptorCount() - RESERVED_FILES);
+      long free = unix.getMaxFileDescriptorCount() - unix.getOpenFileDescriptorCount();
+      max = Math.min(max, free - RESERVED_FILES);
     }
     return new ConnectionLimit(Math.clamp(max, MIN, Integer.MAX_VALUE));
   }
