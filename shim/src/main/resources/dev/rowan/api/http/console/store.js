@@ -12,8 +12,8 @@ import {modeText, problemList, serverStatus} from './status.js';
 
 const PARTS_MAX = 50;
 const INCIDENTS_MAX = 3;
-/** The growth rate is shown only if the store will reach its quota within this time. */
-const SHOWN_SECONDS_MAX = 30 * 86400;
+/** The growth rate is shown only if the store will be full within this time, because it reflects only recent writes. */
+const SHOWN_SECONDS_MAX = 86400;
 const ORDERS = {keys: 'Keys', bytes: 'Size', old_bytes: 'Old revisions', writes_per_second: 'Writes/s'};
 
 export async function store(place, signal) {
