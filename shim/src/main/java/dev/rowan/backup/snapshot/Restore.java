@@ -253,7 +253,10 @@ public final class Restore {
   public static String explain(LogException e, String target) {
     return switch (e) {
       case LogException.Conflict _ ->
-          target + " is not empty: " + e.getMessage() + ". Move it away, or specify a new store";
+          target
+              + " is not empty: "
+              + e.getMessage()
+              + ". Specify a new store, or first move the file away or drop the tables";
       case LogException.UnknownOutcome _ ->
           e.getMessage()
               + ". It is unknown whether the restore completed: retry it, and it will be "
