@@ -155,6 +155,22 @@ final class SystemdIT {
   }
 
   @Test
+  void packageLeavesDefaultPortToInstalledEtcd() throws IOException {
+    try (SystemdMachine machine = new SystemdMachine(Packages.debian())) {
+      String install = commands("install.md", "Debian and Ubuntu");
+
+      assertThat(
+              machine.run(
+                  "mkdir /var/lib/etcd\n"
+                      + install.replace(
+                          "rowan status", "rowan status --endpoints 127.0.0.1:12379")))
+          .contains("This host has etcd", "No problems found.");
+
+      assertThat(machine.exec("rowan status").output()).contains("Connection refused");
+    }
+  }
+
+  @Test
   void archiveIsInstalledRestartedAfterCrashAndUpgraded() throws IOException {
     try (SystemdMachine machine = new SystemdMachine(Packages.distribution())) {
       machine.run(commands("install.md", "Other distributions"));
