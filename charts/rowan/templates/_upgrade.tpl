@@ -84,23 +84,30 @@ Helm finds no objects if it has no cluster, as under Argo CD. mode.yaml and the 
 {{- if gt (len $wanted) (add1 (len $members)) }}
 {{- fail (printf "replicas is %d, but the quorum has %d members, and grows by one at a time: expected at most %d, after etcdctl member add" (len $wanted) (len $members) (add1 (len $members))) }}
 {{- end }}
+{{- $ready := list }}
+{{- range $i := until (len $members) }}
+{{- range ((lookup "v1" "Pod" $root.Release.Namespace (printf "%s-%d" (include "rowan.fullname" $root) $i)).status).conditions }}
+{{- if and (eq .type "Ready") (eq .status "True") }}
+{{- $ready = append $ready $i }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- /*
 A removed member exits, so a pod that is ready is still a member. A pod that isn't ready may merely be
 down, so the remaining pods must all be ready, which proves that they have a majority without it.
 */}}
 {{- $forced := regexMatch "--force-new-cluster" (join " " $root.Values.extraArgs) }}
-{{- if lt (len $wanted) (len $members) }}
 {{- range $i := until (len $members) }}
 {{- $pod := printf "%s-%d" (include "rowan.fullname" $root) $i }}
-{{- $ready := false }}
-{{- range ((lookup "v1" "Pod" $root.Release.Namespace $pod).status).conditions }}
-{{- $ready = or $ready (and (eq .type "Ready") (eq .status "True")) }}
-{{- end }}
-{{- if and $ready (ge $i (len $wanted)) }}
+{{- if lt (len $wanted) (len $members) }}
+{{- if and (has $i $ready) (ge $i (len $wanted)) }}
 {{- fail (printf "replicas is %d, but %s is still a member, and the quorum needs its vote: run etcdctl member remove first, and wait until that pod is no longer ready" (len $wanted) $pod) }}
-{{- else if and (not $ready) (lt $i (len $wanted)) (not $forced) }}
+{{- else if and (not (has $i $ready)) (lt $i (len $wanted)) (not $forced) }}
 {{- fail (printf "replicas is %d, but %s isn't ready, so the dropped pods may have data that it lacks: expected %d. If the majority is lost, see the chart's README; if the quorum has never served, reinstall it" (len $wanted) $pod (len $members)) }}
 {{- end }}
+{{- /* Kubernetes restarts the pods from the last to the first, and ignores whether the earlier ones are ready. */}}
+{{- else if and (eq (len $ready) (add1 (div (len $members) 2))) (not (has $i $ready)) (lt $i (last $ready)) (ne (toString ($root.Values.updateStrategy).type) "OnDelete") }}
+{{- fail (printf "%s isn't ready, so restarting another pod would stop the quorum: repair it first. If this upgrade is the repair, see \"Upgrade while a member is down\" in the chart's README" $pod) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -12,7 +12,7 @@ spec:
   replicas: {{ include "rowan.replicas" . }}
   serviceName: {{ include (ternary "rowan.headless" "rowan.fullname" (eq .Values.mode "quorum")) . }}
   # The pods start in parallel, because no member is ready until a majority is running. Updates
-  # still replace one pod at a time.
+  # still replace one pod at a time, but don't wait for earlier pods that are down; see _upgrade.tpl.
   podManagementPolicy: Parallel
   selector:
     matchLabels:

@@ -27,6 +27,8 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Suite.Packages
 final class ChartUpgradeIT {
+  private static final String PODS = "/api/v1/namespaces/default/pods/";
+
   @TempDir static Path chart;
   private static Server store;
   private static KubeApiserver apiserver;
@@ -70,7 +72,8 @@ final class ChartUpgradeIT {
     if (command.equals("upgrade")) {
       arguments.add("--reset-then-reuse-values");
     }
-    Stream.of(values).forEach(value -> arguments.add("--set=" + value));
+    Stream.of(values)
+        .forEach(value -> arguments.add(value.startsWith("--") ? value : "--set=" + value));
     return Chart.helm(arguments.toArray(String[]::new));
   }
 
@@ -135,27 +138,55 @@ final class ChartUpgradeIT {
     assertSucceeds(helm("install", "rowan", "mode=quorum"));
     assertSucceeds(helm("upgrade", "rowan", "replicas=4"));
     assertThat(helm("upgrade", "rowan", "replicas=3").output()).contains("rowan-0 isn't ready");
-    String pods = "/api/v1/namespaces/default/pods/rowan-";
     for (int i = 0; i < 4; i++) {
-      String pod =
-          "{apiVersion: v1, kind: Pod, metadata: {name: rowan-%d}, spec: {containers: [{name: a, image: a}]}}"
-              .formatted(i);
-      assertThat(api.apply(pods + i + "?fieldManager=test", pod).statusCode()).isEqualTo(201);
-      setReady(pods + i, "True");
+      createReadyPod("rowan-" + i);
     }
 
     assertThat(helm("upgrade", "rowan", "replicas=3").output())
         .contains("rowan-3 is still a member");
 
-    setReady(pods + 3, "False");
+    setReady("rowan-3", "False");
     assertSucceeds(helm("upgrade", "rowan", "replicas=3"));
+  }
+
+  @Test
+  void upgradeIsRefusedIfRestartingTheLastPodWouldLoseTheMajority() throws Exception {
+    assertSucceeds(helm("install", "sick", "mode=quorum"));
+    for (int i = 0; i < 3; i++) {
+      createReadyPod("sick-rowan-" + i);
+    }
+    setReady("sick-rowan-2", "False");
+    assertSucceeds(helm("upgrade", "sick", "logLevel=warn"));
+    setReady("sick-rowan-2", "True");
+    setReady("sick-rowan-0", "False");
+
+    assertThat(helm("upgrade", "sick", "logLevel=info").output())
+        .contains("sick-rowan-0 isn't ready");
+
+    String patch = "{\"spec\":{\"updateStrategy\":{\"type\":\"OnDelete\",\"rollingUpdate\":null}}}";
+    String path = "/apis/apps/v1/namespaces/default/statefulsets/sick-rowan";
+    assertThat(api.send("PATCH", path, "application/merge-patch+json", patch).statusCode())
+        .isEqualTo(200);
+    assertSucceeds(helm("upgrade", "sick", "logLevel=info", "updateStrategy.type=OnDelete"));
+    setReady("sick-rowan-0", "True");
+    assertSucceeds(
+        helm("upgrade", "sick", "updateStrategy.type=RollingUpdate", "--force-conflicts"));
+  }
+
+  private static void createReadyPod(String name) throws Exception {
+    String pod =
+        "{apiVersion: v1, kind: Pod, metadata: {name: %s}, spec: {containers: [{name: a, image: a}]}}"
+            .formatted(name);
+    assertThat(api.apply(PODS + name + "?fieldManager=test", pod).statusCode()).isEqualTo(201);
+    setReady(name, "True");
   }
 
   private static void setReady(String pod, String status) throws Exception {
     String patch =
         "{\"status\": {\"conditions\": [{\"type\": \"Ready\", \"status\": \"" + status + "\"}]}}";
     assertThat(
-            api.send("PATCH", pod + "/status", "application/merge-patch+json", patch).statusCode())
+            api.send("PATCH", PODS + pod + "/status", "application/merge-patch+json", patch)
+                .statusCode())
         .isEqualTo(200);
   }
 
