@@ -18,6 +18,7 @@ import dev.rowan.it.Launcher;
 import dev.rowan.it.Members;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
+import dev.rowan.it.quorum.QuorumGroup;
 import dev.rowan.net.tls.Authority;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
@@ -140,6 +141,19 @@ final class StatusIT {
             .untilAsserted(() ->
                 assertStatus(status(a), 1, "Requests are failing", "Check that the database"));
       }
+    }
+  }
+
+  @Test
+  void memberThatAdvertisesAnotherServersUrlIsReportedAsUnchecked() {
+    try (QuorumGroup group = QuorumGroup.of(2)) {
+      group.start(0);
+      group.start(1, "--advertise-client-urls=" + Members.url(group.member(0).port())).awaitReady();
+      group.member(0).process().awaitReady();
+
+      await()
+          .untilAsserted(
+              () -> assertStatus(status(group.member(0), "--cluster"), 1, "m1 was not checked"));
     }
   }
 

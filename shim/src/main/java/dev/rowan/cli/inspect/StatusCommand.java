@@ -25,6 +25,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
@@ -33,6 +34,9 @@ import javax.net.ssl.SSLException;
  * The {@code status} command, which collects the status of one or more servers. Used by one thread.
  */
 public final class StatusCommand {
+  /** How many connections are made to reach a member whose URL may be that of a load balancer. */
+  private static final int ATTEMPTS = 20;
+
   /**
    * The parsed command line.
    *
@@ -55,7 +59,7 @@ public final class StatusCommand {
   public static boolean run(Request request, Consumer<String> out) throws CommandException {
     StatusCommand command = new StatusCommand(request.timeout);
     for (LiveSource server : request.servers) {
-      command.ask(server);
+      command.ask(server).ifPresent(command.responses::add);
     }
     if (request.cluster && !command.responses.isEmpty()) {
       command.askOtherMembers(request.servers.getFirst());
@@ -68,7 +72,7 @@ public final class StatusCommand {
   private void askOtherMembers(LiveSource like) {
     ServerStatus first = responses.getFirst();
     for (MemberStatus member : first.getMembersList()) {
-      if (responses.stream().noneMatch(status -> status.getMemberId().equals(member.getId()))) {
+      if (!hasResponded(member.getId())) {
         member.getClientUrlsList().stream()
             .filter(MirrorConfig::isUrl)
             .map(URI::create)
@@ -78,7 +82,8 @@ public final class StatusCommand {
             .findFirst()
             .ifPresentOrElse(
                 url ->
-                    ask(
+                    askMember(
+                        member,
                         new LiveSource(
                             url,
                             like.caCert(),
@@ -98,7 +103,34 @@ public final class StatusCommand {
     }
   }
 
-  private void ask(LiveSource server) {
+  private void askMember(MemberStatus member, LiveSource server) {
+    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+      ServerStatus response = ask(server).orElse(null);
+      if (response == null) {
+        return;
+      }
+      if (!hasResponded(response.getMemberId())) {
+        responses.add(response);
+      }
+      if (hasResponded(member.getId())) {
+        return;
+      }
+    }
+    fail(
+        "Member "
+            + member.getName()
+            + " was not checked, because another server responds at its URL "
+            + server
+            + ".",
+        "Name its own address in --endpoints, or correct its --advertise-client-urls.");
+  }
+
+  private boolean hasResponded(String memberId) {
+    return responses.stream().anyMatch(status -> status.getMemberId().equals(memberId));
+  }
+
+  /** Returns the server's status, or records why there is none. */
+  private Optional<ServerStatus> ask(LiveSource server) {
     Deadline deadline = Deadline.after(timeout.toMillis(), TimeUnit.MILLISECONDS);
     try {
       String stage = LiveEtcd.startupStage(server, timeout.dividedBy(4));
@@ -106,10 +138,10 @@ public final class StatusCommand {
         fail(
             server + " is still starting: " + stage + ".",
             "If this doesn't change, see the server's log for the reason.");
-        return;
+        return Optional.empty();
       }
       try (LiveEtcd connection = LiveEtcd.connect(server, deadline)) {
-        responses.add(
+        return Optional.of(
             connection.call(channel ->
                 DiagnosticsGrpc.newBlockingStub(channel)
                     .withDeadline(deadline)
@@ -120,6 +152,7 @@ public final class StatusCommand {
     } catch (CommandException e) {
       fail("Cannot get the status: " + e.getMessage() + ".", nextStep(e));
     }
+    return Optional.empty();
   }
 
   private static String nextStep(Exception failure) {

@@ -139,7 +139,7 @@ final class StatusText {
       return "written by the leader; add --cluster to check it";
     }
     if (backup.getOldestMs() == 0) {
-      return "nothing can be restored yet";
+      return "this server hasn't written to the archive yet; see rowan backup list";
     }
     return "saved %s ago, reaches back %s, %s"
         .formatted(
