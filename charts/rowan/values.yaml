@@ -177,7 +177,8 @@ backup:
   url: ""
   interval: 10s
   retention: 7d
-  # Not for a quorum: if the store is empty, restore it from the archive before serving.
+  # Not for a quorum: if the store doesn't exist yet, restore it from the archive before serving. An
+  # empty store that a pod has already created is kept, so set this from the start.
   restoreIfEmpty: false
   # Existing Secret with environment variables such as AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and
   # AWS_REGION. Leave it empty if you set an IAM role in serviceAccount.annotations.

@@ -60,8 +60,16 @@
 {{- if and (not .url) (or .restoreIfEmpty .credentialsSecretName .keySecretName (.s3).endpoint (.s3).pathStyle (.s3).caSecretName (.s3).kmsKeyId) }}
 {{- fail "backup.url is empty, but other backup values are set: expected s3://bucket/prefix or file:///directory" }}
 {{- end }}
+{{- if and .restoreIfEmpty ($.Values.follow).urls }}
+{{- fail "backup.restoreIfEmpty is true, but a mirror gets its data from follow.urls: expected false" }}
+{{- end }}
 {{- if and .restoreIfEmpty (eq $.Values.mode "quorum") }}
 {{- fail "backup.restoreIfEmpty is true, but a quorum must be restored manually: expected false, or mode database or file" }}
+{{- end }}
+{{- end }}
+{{- with .Values.compaction }}
+{{- if and (eq (toString .mode) "revision") (kindIs "string" .retention) (not (regexMatch "^[0-9]*$" (toString .retention))) }}
+{{- fail (printf "compaction.retention is %s, but compaction.mode is revision: expected a number of revisions" .retention) }}
 {{- end }}
 {{- end }}
 {{- range .Values.extraArgs }}

@@ -100,6 +100,8 @@ final class ChartIT {
         "tls.client.caSecretName=clients | tls.client.caSecretName is clients",
         "tls.peer.allowedCommonName=member | tls.peer.allowedCommonName is member",
         "backup.restoreIfEmpty=true | backup.url is empty",
+        "compaction.mode=revision,compaction.retention=1h | compaction.retention is 1h",
+        "backup.url=s3://b,backup.restoreIfEmpty=true,follow.urls={http://etcd:2379} | a mirror gets its data",
         "enabled=false | enabled is false",
         "follow.caSecretName=ca | follow.urls is empty",
         "history.quota=1GiB | history.quota is set",
