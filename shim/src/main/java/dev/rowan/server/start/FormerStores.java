@@ -21,13 +21,10 @@ final class FormerStores {
 
   private FormerStores() {}
 
-  /**
-   * Returns whether the store is in the default data directory, whose location depends on {@code
-   * --name}.
-   */
-  static boolean isInDefaultDirectory(ServerConfig config) {
+  /** Returns whether the store is in the default data directory of a server with the given name. */
+  static boolean isInDefaultDirectory(ServerConfig config, String name) {
     return config.endpoint() instanceof Endpoint.Sqlite(Path file)
-        && file.endsWith(Path.of(config.name() + ".rowan", Endpoint.DEFAULT_FILE));
+        && file.endsWith(Path.of(name + ".rowan", Endpoint.DEFAULT_FILE));
   }
 
   /**

@@ -131,14 +131,23 @@ public final class Startup {
     this.stopRequested = stopRequested;
     flags = StartFlags.of(config, member);
     surveyor = new Surveyor(config.endpoint(), config.kine().endpoint(), flags.replacesKine());
-    if (FormerStores.isInDefaultDirectory(config) && !config.name().equals("default")) {
-      Path directory = config.endpoint().spoolDirectory().resolveSibling("default.rowan");
-      surveyor.lookForStoreIn(Endpoint.parse("", directory), member == null);
+    if (!config.name().equals("default")) {
+      // The default directory depends on --name, so changing either flag can leave a store behind.
+      if (FormerStores.isInDefaultDirectory(config, config.name())) {
+        surveyor.lookForStoreIn(sibling(config, "default"), member == null);
+      } else if (FormerStores.isInDefaultDirectory(config, "default")) {
+        surveyor.lookForStoreIn(sibling(config, config.name()), true);
+      }
     }
     lastServed = member == null ? LastServed.read(recordFile(config)) : null;
     if (lastServed != null && lastServed.hasVanishedFrom(config.endpoint())) {
       surveyor.recordVanished(lastServed);
     }
+  }
+
+  /** Returns the store that a server with the given name would have, next to the data directory. */
+  private static Endpoint sibling(ServerConfig config, String name) {
+    return Endpoint.parse("", config.endpoint().spoolDirectory().resolveSibling(name + ".rowan"));
   }
 
   /** Returns the path of the server's {@link LastServed} record. */

@@ -92,8 +92,8 @@ final class Surveyor {
   }
 
   /**
-   * Makes {@link #survey()} also look for a store in the default location. That location is used by
-   * a server without --name, and is the default target of an import.
+   * Also looks for a store in a default location: either that of a server without --name, which is
+   * also the default target of an import, or that of this server's name.
    *
    * @param served whether to report a store in that location even if it has been served before.
    *     Applies only if this server has no store of its own

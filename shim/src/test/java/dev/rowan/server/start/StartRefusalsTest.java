@@ -279,6 +279,21 @@ class StartRefusalsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  void emptyDefaultDirectoryIsRefusedIfDirectoryOfServersNameHasAStore(boolean member)
+      throws Exception {
+    Path named = data.resolveSibling("a.rowan");
+    try (SmallStore store = new SmallStore(named)) {
+      store.put("a", "1");
+    }
+    data = data.resolveSibling("default.rowan");
+
+    assertThat(
+            refusal(member ? member("http://127.0.0.1:" + Ports.free()) : single(data, "--name=a")))
+        .startsWith(named.resolve("rowan.db") + " already contains a store");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
   void emptyStoreIsRefusedIfDefaultDirectoryContainsImportedData(boolean member) throws Exception {
     String peer = "http://127.0.0.1:" + Ports.free();
     data = data.resolveSibling("a.rowan");
