@@ -388,8 +388,11 @@ class MirrorTest {
 
     enableAuthentication(source);
 
+    // The reason depends on whether the mirror's periodic check has noticed the change yet.
     assertThat(run(1, mirror, "--force"))
-        .contains("still responds (etcdserver: user name is empty)");
+        .containsAnyOf(
+            "still responds (etcdserver: user name is empty)",
+            "the source has authentication enabled");
   }
 
   @Test

@@ -111,8 +111,11 @@ final class FairQuotaIT {
 
   private void floodAndCleanUp(Server flooded, Server restarted) {
     try (Client client = flooded.client()) {
-      int objects = floodUntilRefused(client, 0);
+      int firstRefused = floodUntilRefused(client, 0);
       restarted.restart();
+      // Writes count at their uncompressed size until the store is measured again. The restart has
+      // allowed time for that, so the space that this frees is filled first.
+      int objects = floodUntilRefused(client, firstRefused);
       try (Client other = restarted.client()) {
         await()
             .ignoreExceptions()
