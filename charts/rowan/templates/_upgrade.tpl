@@ -86,8 +86,9 @@ Helm finds no objects if it has no cluster, as under Argo CD. mode.yaml and the 
 {{- end }}
 {{- $ready := list }}
 {{- range $i := until (len $members) }}
-{{- range ((lookup "v1" "Pod" $root.Release.Namespace (printf "%s-%d" (include "rowan.fullname" $root) $i)).status).conditions }}
-{{- if and (eq .type "Ready") (eq .status "True") }}
+{{- $pod := lookup "v1" "Pod" $root.Release.Namespace (printf "%s-%d" (include "rowan.fullname" $root) $i) }}
+{{- range ($pod.status).conditions }}
+{{- if and (eq .type "Ready") (eq .status "True") (not $pod.metadata.deletionTimestamp) }}
 {{- $ready = append $ready $i }}
 {{- end }}
 {{- end }}
