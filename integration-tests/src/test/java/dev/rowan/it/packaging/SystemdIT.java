@@ -98,6 +98,8 @@ final class SystemdIT {
         .atMost(Duration.ofMinutes(2))
         .until(() -> machine.exec("rowan status").output().contains("test restore passed"));
     assertThat(machine.run("rowan status")).contains("No problems found.");
+    assertThat(machine.exec("rowan backup verify file:///var/lib/rowan-backup/archive").output())
+        .contains("is encrypted");
   }
 
   /** Upgrades to a copy of the installed package that has a higher version number. */
