@@ -9,18 +9,23 @@ import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.ChangesPage;
 import dev.rowan.dialects.CommitLog.Changes;
+import dev.rowan.dialects.CommitLog.LoadVisitor;
 import dev.rowan.dialects.ContinuityCheck;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogMaintenance.LogSize;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogScans.ScanVisitor;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.failover.BatchRange;
+import dev.rowan.dialects.failover.Epoch;
 import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.dialects.failover.Primary;
 import dev.rowan.dialects.failover.RewindableLog;
+import dev.rowan.dialects.failover.RewindableLog.Inspected;
 import dev.rowan.dialects.failover.Timeline;
 import dev.rowan.store.model.RevisionSkip;
 import java.io.IOException;
@@ -186,6 +191,12 @@ final class SimulatedDatabase {
 
     @Nullable RevisionSkip lastSkip() {
       return tables().lastSkip();
+    }
+
+    /** Returns the number of the stored epoch, or 0 if there is none. */
+    long epoch() {
+      Epoch epoch = Epoch.findIn(tables().liveMeta());
+      return epoch == null ? 0 : epoch.number();
     }
 
     /**

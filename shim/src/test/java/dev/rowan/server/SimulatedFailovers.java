@@ -237,12 +237,12 @@ final class SimulatedFailovers implements AutoCloseable {
       case PROMOTION_DURING_A_READ -> promoteDuringRead(victim);
       case PROMOTION_WITH_KILL -> {
         victim.kill();
-        replace(fail().promoted(lag));
+        replace(servers.size() == 1 ? promotedWithoutSurvivors(lag) : fail().promoted(lag));
       }
       case PROMOTION_WITH_PARTITION -> promoteWithout(victim, lag);
       case KILL_DURING_REPLAY -> {
         servers.forEach(server -> server.log().appendsUntilKill.set(random.nextInt(1, 4)));
-        replace(fail().promoted(lag));
+        replace(promotedWithoutSurvivors(lag));
       }
       case SECOND_PROMOTION_DURING_REPLAY -> {
         Server first = fail().promoted(lag);
@@ -253,7 +253,7 @@ final class SimulatedFailovers implements AutoCloseable {
       }
       case PROMOTION_WHILE_ALL_ARE_DOWN -> {
         servers.forEach(random.nextBoolean() ? SupervisedServer::kill : SupervisedServer::stop);
-        replace(fail().promoted(lag));
+        replace(promotedWithoutSurvivors(lag));
         assertThat(primary().lastSkip()).isNotNull();
       }
       case PROMOTION_AFTER_LONG_OUTAGE ->
@@ -288,6 +288,19 @@ final class SimulatedFailovers implements AutoCloseable {
     Server old = primary();
     database.primary = null;
     return old;
+  }
+
+  /**
+   * Promotes a standby in a fault that no server process survives. If the standby hasn't even
+   * received the former primary's epoch, nothing may be left to show which of the two is newer,
+   * because local records are optional and can be stale. The former primary then doesn't return.
+   */
+  private Server promotedWithoutSurvivors(int lag) {
+    Server next = fail().promoted(lag);
+    if (former != null && next.epoch() < former.epoch()) {
+      former = null;
+    }
+    return next;
   }
 
   private void replace(Server next) {
