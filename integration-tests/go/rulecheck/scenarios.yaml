@@ -545,3 +545,29 @@ tests:
           - exp_labels: { severity: "critical", job: "rowan", instance: "a" }
       - eval_time: 80m
         alertname: RowanLostWrites
+  - name: a certificate becomes due for renewal, expires, and is replaced
+    interval: 1m
+    input_series:
+      - series: 'rowan_certificate_expiry_timestamp_seconds{job="rowan",instance="a",flag="--cert-file"}'
+        values: '1800x39 9000000x20'
+      - series: 'rowan_certificate_renewal_due{job="rowan",instance="a",flag="--cert-file"}'
+        values: '0x9 1x29 0x20'
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: RowanCertificateExpiresSoon
+      - eval_time: 20m
+        alertname: RowanCertificateExpiresSoon
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "rowan", instance: "a", flag: "--cert-file" }
+      - eval_time: 20m
+        alertname: RowanCertificateExpired
+      - eval_time: 35m
+        alertname: RowanCertificateExpiresSoon
+      - eval_time: 35m
+        alertname: RowanCertificateExpired
+        exp_alerts:
+          - exp_labels: { severity: "critical", job: "rowan", instance: "a", flag: "--cert-file" }
+      - eval_time: 50m
+        alertname: RowanCertificateExpiresSoon
+      - eval_time: 50m
+        alertname: RowanCertificateExpired
