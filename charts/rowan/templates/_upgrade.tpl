@@ -93,22 +93,47 @@ Helm finds no objects if it has no cluster, as under Argo CD. mode.yaml and the 
 {{- end }}
 {{- end }}
 {{- end }}
-{{- /*
+{{- if lt (len $wanted) (len $members) }}
+{{- include "rowan.checkShrink" (list $root (len $members) $ready) }}
+{{- else }}
+{{- include "rowan.checkRestart" (list $root (len $members) $ready) }}
+{{- end }}
+{{- end }}
+
+{{/*
+The argument is a list of the root context, the number of members and the ordinals of the ready pods.
 A removed member exits, so a pod that is ready is still a member. A pod that isn't ready may merely be
 down, so the remaining pods must all be ready, which proves that they have a majority without it.
 */}}
+{{- define "rowan.checkShrink" -}}
+{{- $root := index . 0 }}
+{{- $size := index . 1 }}
+{{- $ready := index . 2 }}
+{{- $wanted := include "rowan.initialCluster" $root | splitList "," | len }}
 {{- $forced := regexMatch "--force-new-cluster" (join " " $root.Values.extraArgs) }}
-{{- range $i := until (len $members) }}
+{{- range $i := until $size }}
 {{- $pod := printf "%s-%d" (include "rowan.fullname" $root) $i }}
-{{- if lt (len $wanted) (len $members) }}
-{{- if and (has $i $ready) (ge $i (len $wanted)) }}
-{{- fail (printf "replicas is %d, but %s is still a member, and the quorum needs its vote: run etcdctl member remove first, and wait until that pod is no longer ready" (len $wanted) $pod) }}
-{{- else if and (not (has $i $ready)) (lt $i (len $wanted)) (not $forced) }}
-{{- fail (printf "replicas is %d, but %s isn't ready, so the dropped pods may have data that it lacks: expected %d. If the majority is lost, see the chart's README; if the quorum has never served, reinstall it" (len $wanted) $pod (len $members)) }}
+{{- if and (has $i $ready) (ge $i $wanted) }}
+{{- fail (printf "replicas is %d, but %s is still a member, and the quorum needs its vote: run etcdctl member remove first, and wait until that pod is no longer ready" $wanted $pod) }}
+{{- else if and (not (has $i $ready)) (lt $i $wanted) (not $forced) }}
+{{- fail (printf "replicas is %d, but %s isn't ready, so the dropped pods may have data that it lacks: expected %d. If the majority is lost, see the chart's README; if the quorum has never served, reinstall it" $wanted $pod $size) }}
 {{- end }}
-{{- /* Kubernetes restarts the pods from the last to the first, and ignores whether the earlier ones are ready. */}}
-{{- else if and (eq (len $ready) (add1 (div (len $members) 2))) (not (has $i $ready)) (lt $i (last $ready)) (ne (toString ($root.Values.updateStrategy).type) "OnDelete") }}
-{{- fail (printf "%s isn't ready, so restarting another pod would stop the quorum: repair it first. If this upgrade is the repair, see \"Upgrade while a member is down\" in the chart's README" $pod) }}
+{{- end }}
+{{- end }}
+
+{{/*
+The argument is that of rowan.checkShrink. Kubernetes restarts the pods from the last to the first,
+and ignores whether the earlier ones are ready.
+*/}}
+{{- define "rowan.checkRestart" -}}
+{{- $root := index . 0 }}
+{{- $ready := index . 2 }}
+{{- $bareMajority := eq (len $ready) (add1 (div (index . 1) 2)) }}
+{{- if and $bareMajority (ne (toString ($root.Values.updateStrategy).type) "OnDelete") }}
+{{- range $i := until (last $ready) }}
+{{- if not (has $i $ready) }}
+{{- fail (printf "%s-%d isn't ready, so restarting another pod would stop the quorum: repair it first. If this upgrade is the repair, see \"Upgrade while a member is down\" in the chart's README" (include "rowan.fullname" $root) $i) }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

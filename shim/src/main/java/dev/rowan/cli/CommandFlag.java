@@ -21,6 +21,7 @@ import dev.rowan.server.config.FlagType;
 import dev.rowan.server.config.FlagValue;
 import dev.rowan.server.config.UsageException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -243,6 +244,13 @@ enum CommandFlag {
 
   @Nullable Path path(Arguments given) throws UsageException {
     return given.path(key);
+  }
+
+  Duration duration(Arguments given, Duration fallback) throws UsageException {
+    FlagValue value = value(given);
+    return value == null
+        ? fallback
+        : new FlagValue(FlagType.DURATION, value.text(), value.label()).duration();
   }
 
   @Nullable Moment moment(Arguments given) throws UsageException {

@@ -2,7 +2,6 @@ package dev.rowan.cli;
 
 import dev.rowan.cli.inspect.StatusCommand;
 import dev.rowan.server.config.Arguments;
-import dev.rowan.server.config.FlagType;
 import dev.rowan.server.config.FlagValue;
 import dev.rowan.server.config.UsageException;
 import java.time.Duration;
@@ -36,13 +35,9 @@ final class StatusOptions {
   }
 
   private static Duration timeout(Arguments given) throws UsageException {
-    FlagValue value = CommandFlag.COMMAND_TIMEOUT.value(given);
-    if (value == null) {
-      return TIMEOUT;
-    }
-    Duration timeout = new FlagValue(FlagType.DURATION, value.text(), value.label()).duration();
+    Duration timeout = CommandFlag.COMMAND_TIMEOUT.duration(given, TIMEOUT);
     if (!timeout.isPositive()) {
-      throw value.error(" must be positive");
+      throw new UsageException(CommandFlag.COMMAND_TIMEOUT + " must be positive");
     }
     return timeout;
   }

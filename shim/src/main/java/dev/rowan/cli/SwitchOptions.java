@@ -4,7 +4,6 @@ import dev.rowan.mirror.takeover.TakeoverService;
 import dev.rowan.proto.rowanpb.SwitchRequest;
 import dev.rowan.proto.rowanpb.SwitchRequest.Action;
 import dev.rowan.server.config.Arguments;
-import dev.rowan.server.config.FlagType;
 import dev.rowan.server.config.FlagValue;
 import dev.rowan.server.config.MirrorOptions;
 import dev.rowan.server.config.UsageException;
@@ -76,16 +75,13 @@ final class SwitchOptions {
   }
 
   private static Duration observe(Arguments given, Action action) throws UsageException {
-    FlagValue value = CommandFlag.OBSERVE.value(given);
-    if (value == null) {
-      return OBSERVE;
+    CommandFlag flag = CommandFlag.OBSERVE;
+    if (flag.isIn(given) && action != Action.SWITCH && action != Action.CHECK) {
+      throw new UsageException(flag + " applies only to the switch itself and to --check");
     }
-    if (action != Action.SWITCH && action != Action.CHECK) {
-      throw value.error(" applies only to the switch itself and to --check");
-    }
-    Duration time = new FlagValue(FlagType.DURATION, value.text(), value.label()).duration();
+    Duration time = flag.duration(given, OBSERVE);
     if (time.compareTo(TakeoverService.OBSERVE_MAX) > 0) {
-      throw value.error(" must be at most 10m");
+      throw new UsageException(flag + " must be at most 10m");
     }
     return time;
   }

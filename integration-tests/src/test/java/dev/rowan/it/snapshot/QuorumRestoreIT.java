@@ -65,11 +65,7 @@ final class QuorumRestoreIT {
   /** The two members that weren't restored form a majority, but they have no data. */
   @Test
   void unrestoredMembersDoNotInitializeEmptyStore() throws IOException {
-    Path snapshot;
-    try (QuorumGroup before = QuorumGroup.started(1)) {
-      before.put(0, "a", "1");
-      snapshot = Tools.save(before.member(0));
-    }
+    Path snapshot = snapshotWithOneKey();
     try (QuorumGroup group = QuorumGroup.of(3)) {
       Embedded.output(restore(group, snapshot, 0));
       group.start(0);
@@ -98,11 +94,7 @@ final class QuorumRestoreIT {
   @Test
   void unrestoredMembersInAutoModeStayEmptyUntilMajorityIsRestored() {
     String auto = "--initial-cluster-state=auto";
-    Path snapshot;
-    try (QuorumGroup before = QuorumGroup.started(1)) {
-      before.put(0, "a", "1");
-      snapshot = Tools.save(before.member(0));
-    }
+    Path snapshot = snapshotWithOneKey();
     try (QuorumGroup group = QuorumGroup.of(3)) {
       Embedded.output(restore(group, snapshot, 0));
       group.start(0, auto);
@@ -143,6 +135,13 @@ final class QuorumRestoreIT {
       assertThat(other.log())
           .contains("restored from a different file")
           .doesNotContain("ready to serve");
+    }
+  }
+
+  private static Path snapshotWithOneKey() {
+    try (QuorumGroup before = QuorumGroup.started(1)) {
+      before.put(0, "a", "1");
+      return Tools.save(before.member(0));
     }
   }
 
