@@ -90,9 +90,11 @@ final class StatusIT {
       JsonObject report =
           JsonParser.parseString(status(server, "-o", "json").output()).getAsJsonObject();
       assertThat(report.get("healthy").getAsBoolean()).isFalse();
-      assertThat(
-              report.getAsJsonArray("servers").get(0).getAsJsonObject().get("mode").getAsString())
-          .isEqualTo("FILE");
+      JsonObject first = report.getAsJsonArray("servers").get(0).getAsJsonObject();
+      assertThat(first.get("mode").getAsString()).isEqualTo("FILE");
+      assertThat(first.get("disk_free_bytes").getAsLong())
+          .isPositive()
+          .isLessThan(first.get("disk_bytes").getAsLong());
     }
   }
 
@@ -218,6 +220,28 @@ final class StatusIT {
           status(Members.url(one.port()) + "," + Members.url(other.port())),
           1,
           "serve different stores");
+    }
+  }
+
+  @Test
+  void membersWithDifferentSettingsAreReported() {
+    try (QuorumGroup group = QuorumGroup.of(2)) {
+      group.start(0);
+      group
+          .start(1, "--quota-backend-bytes=-1", "--quota-policy=alarm", "--history-retention=2h")
+          .awaitReady();
+      group.member(0).process().awaitReady();
+
+      await()
+          .untilAsserted(() ->
+              assertStatus(
+                  status(group.member(0), "--cluster"),
+                  1,
+                  "2 problems",
+                  "differ in --quota-backend-bytes: ",
+                  "no limit on m1",
+                  "differ in --history-retention: ",
+                  "none on m0"));
     }
   }
 

@@ -59,7 +59,7 @@ public final class StatusCommand {
   public static boolean run(Request request, Consumer<String> out) throws CommandException {
     StatusCommand command = new StatusCommand(request.timeout);
     for (LiveSource server : request.servers) {
-      command.ask(server).ifPresent(command.responses::add);
+      command.ask(server, command.deadline()).ifPresent(command.responses::add);
     }
     if (request.cluster && !command.responses.isEmpty()) {
       command.askOtherMembers(request.servers.getFirst());
@@ -104,8 +104,9 @@ public final class StatusCommand {
   }
 
   private void askMember(MemberStatus member, LiveSource server) {
+    Deadline deadline = deadline();
     for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-      ServerStatus response = ask(server).orElse(null);
+      ServerStatus response = ask(server, deadline).orElse(null);
       if (response == null) {
         return;
       }
@@ -129,11 +130,15 @@ public final class StatusCommand {
     return responses.stream().anyMatch(status -> status.getMemberId().equals(memberId));
   }
 
+  private Deadline deadline() {
+    return Deadline.after(timeout.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
   /** Returns the server's status, or records why there is none. */
-  private Optional<ServerStatus> ask(LiveSource server) {
-    Deadline deadline = Deadline.after(timeout.toMillis(), TimeUnit.MILLISECONDS);
+  private Optional<ServerStatus> ask(LiveSource server, Deadline deadline) {
     try {
-      String stage = LiveEtcd.startupStage(server, timeout.dividedBy(4));
+      Duration left = Duration.ofMillis(deadline.timeRemaining(TimeUnit.MILLISECONDS));
+      String stage = LiveEtcd.startupStage(server, left.dividedBy(4));
       if (stage != null) {
         fail(
             server + " is still starting: " + stage + ".",
@@ -203,13 +208,7 @@ public final class StatusCommand {
     }
     StatusReport.Builder report =
         StatusReport.newBuilder().addAllServers(responses).addAllProblems(failures);
-    if (responses.stream().map(ServerStatus::getClusterId).distinct().count() > 1) {
-      report
-          .addProblemsBuilder()
-          .setSummary("These servers serve different stores.")
-          .setNextStep(
-              "Check --endpoints. If clients use all of them, stop those with the wrong data.");
-    }
+    report.addAllProblems(Differences.of(responses));
     reporters.forEach((problem, names) ->
         report.addProblems(
             names.size() == responses.size()

@@ -127,6 +127,11 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
         .addAllLargest(usage.getResourcesList().stream().limit(LARGEST_RESOURCES).toList())
         .setHistoryBytes(usage.getHistoryBytes())
         .addAllCertificates(certificates.read());
+    if (config.endpoint() instanceof Endpoint.Sqlite(Path file)) {
+      status
+          .setDiskFreeBytes(file.toFile().getUsableSpace())
+          .setDiskBytes(file.toFile().getTotalSpace());
+    }
     HistoryConfig history = config.store().history();
     if (history != null) {
       status.setHistoryRetentionMs(history.retention().toMillis());

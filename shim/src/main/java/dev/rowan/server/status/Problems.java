@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Derives a server's problems and their remedies from its status. The thresholds are those of the
- * chart's alerts. Used by one thread.
+ * Derives a server's problems and their remedies from its status. Where the chart has an alert for
+ * a problem, the thresholds are the same. Used by one thread.
  */
 final class Problems {
   private static final double NEARLY_FULL = 0.8;
@@ -38,6 +38,11 @@ final class Problems {
 
   private static final int RENEWAL_LEAD_DIVISOR = 5;
 
+  /** A disk is nearly full if less than a twentieth of it, and less than 1 GiB, is free. */
+  private static final int DISK_FREE_DIVISOR = 20;
+
+  private static final long DISK_FREE_BYTES = 1L << 30;
+
   private final ServerStatus status;
   private final List<Problem> found = new ArrayList<>();
 
@@ -51,6 +56,7 @@ final class Problems {
     problems.availability();
     problems.alarms();
     problems.members();
+    problems.disk();
     problems.space();
     if (status.hasFollow()) {
       problems.mirror(status.getFollow());
@@ -130,6 +136,20 @@ final class Problems {
             "Member " + member.getName() + " doesn't vote yet.",
             "It will once it has caught up and all voters are running. Start them, or remove the lost ones.");
       }
+    }
+  }
+
+  private void disk() {
+    long free = status.getDiskFreeBytes();
+    if (free < Math.min(DISK_FREE_BYTES, status.getDiskBytes() / DISK_FREE_DIVISOR)
+        && !status.getOutOfSpace()) {
+      add(
+          "The store's disk has only "
+              + size(free)
+              + " of "
+              + size(status.getDiskBytes())
+              + " free.",
+          "Free some space or enlarge the disk, because writes fail once it is full.");
     }
   }
 
