@@ -49,6 +49,7 @@ final class SystemdIT {
       backUp(machine);
       upgrade(machine);
       restore(machine);
+      repairOwner(machine);
 
       machine.reboot();
       await().untilAsserted(() -> assertThat(machine.exec(GET).output()).isEqualTo("hello\n"));
@@ -130,6 +131,18 @@ final class SystemdIT {
         .untilAsserted(() ->
             assertThat(machine.exec("rowan status").output())
                 .contains("revision 10000000", "saved ", "No problems found."));
+  }
+
+  /** Gives the data to root, as a restore does, and runs the command that the log recommends. */
+  private static void repairOwner(SystemdMachine machine) {
+    machine.run(
+        "systemctl stop rowan; chown -R root: /var/lib/rowan/default.rowan; systemctl start --no-block rowan");
+    String advice = "journalctl -u rowan -o cat | grep -o -m1 'chown -R [^\"]*'";
+    await().until(() -> machine.exec(advice).output().startsWith("chown"));
+
+    machine.run(machine.exec(advice).output() + "\nsystemctl restart rowan");
+
+    assertThat(machine.run(GET)).isEqualTo("hello\n");
   }
 
   @Test

@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.DirectoryStream;
@@ -242,12 +241,7 @@ final class DirectoryBucket implements Bucket {
   }
 
   private static String reason(@Nullable IOException e) {
-    return switch (e) {
-      case AccessDeniedException _ ->
-          "user " + System.getProperty("user.name") + " does not have permission";
-      case null -> "unknown error";
-      default -> FileErrors.reason(e);
-    };
+    return e == null ? "unknown error" : FileErrors.reason(e);
   }
 
   @Override

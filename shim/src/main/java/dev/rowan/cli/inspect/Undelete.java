@@ -107,7 +107,7 @@ public final class Undelete {
                     + names
                     + " existed at that point in time. --since selects deleted keys instead"
                     + more,
-            "nothing is known about " + names);
+            "no keys were found for " + names);
       }
       undelete.printSummary(notes);
     }

@@ -46,6 +46,12 @@ import org.slf4j.LoggerFactory;
 final class StartRefusals {
   private static final Logger LOG = LoggerFactory.getLogger(StartRefusals.class);
 
+  /**
+   * The parent of the state directories of systemd's dynamic users. systemd maps the user IDs in
+   * them, so the IDs that Rowan sees aren't those that the operator has to set.
+   */
+  private static final Path SYSTEMD_STATE = Path.of("/var/lib/private");
+
   private static final String DEFAULT_TOKEN = "etcd-cluster";
 
   private static final String BEGIN_EMPTY_ADVICE =
@@ -527,11 +533,17 @@ final class StartRefusals {
           Files.exists(process)
               ? Files.getAttribute(process, "unix:uid")
               : System.getProperty("user.name");
-      return owner.equals(self) || Files.isWritable(existingPath)
-          ? ""
-          : (" %s belongs to user %s: start Rowan as that user, or change its owner to user "
-                  + "%s.")
-              .formatted(existingPath, owner, self);
+      if (owner.equals(self) || Files.isWritable(existingPath)) {
+        return "";
+      }
+      Path real = existingPath.toRealPath();
+      int depth = SYSTEMD_STATE.getNameCount() + 1;
+      if (real.startsWith(SYSTEMD_STATE) && real.getNameCount() > depth) {
+        return " %s has the wrong owner. Run: chown -R --reference=/%s /%2$s"
+            .formatted(existingPath, real.subpath(0, depth));
+      }
+      return " %s belongs to user %s: start Rowan as that user, or change its owner to user %s."
+          .formatted(existingPath, owner, self);
     } catch (IOException | UnsupportedOperationException e) {
       LOG.debug("the owner of a file is unknown", e);
       return "";
