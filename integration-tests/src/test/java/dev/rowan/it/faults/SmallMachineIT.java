@@ -14,6 +14,8 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Launcher;
 import dev.rowan.it.Server;
+import dev.rowan.it.StreamSession.Received;
+import dev.rowan.it.WatchSession;
 import dev.rowan.it.clients.KubeApiserver;
 import dev.rowan.it.clients.KubernetesApi;
 import dev.rowan.it.conformance.Requests;
@@ -26,10 +28,12 @@ import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.proto.etcdserverpb.WatchResponse;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -77,21 +81,25 @@ final class SmallMachineIT {
   }
 
   private Server start(String... flags) {
-    Path directory = Server.newDirectory("small");
     int port = Ports.free();
+    boolean hasDatabase = Stream.of(flags).anyMatch(flag -> flag.startsWith("--endpoint"));
+    List<String> arguments = new ArrayList<>(List.of(flags));
+    arguments.add((hasDatabase ? "--state-dir=" : "--data-dir=") + data);
+    arguments.add("--listen-client-urls=http://127.0.0.1:" + port);
+    return launch(port, arguments);
+  }
+
+  private Server launch(int port, List<String> arguments) {
+    Path directory = Server.newDirectory("small");
     List<String> command =
-        List.of(
-            "sh",
-            "-c",
-            "echo $$ >\"$0/cgroup.procs\" && exec env -u ROWAN_JAVA_OPTS \"$@\"",
-            group.toString(),
-            Launcher.script().toString(),
-            (Stream.of(flags).anyMatch(flag -> flag.startsWith("--endpoint"))
-                    ? "--state-dir="
-                    : "--data-dir=")
-                + data,
-            "--listen-client-urls=http://127.0.0.1:" + port);
-    command = Stream.concat(command.stream(), Stream.of(flags)).toList();
+        new ArrayList<>(
+            List.of(
+                "sh",
+                "-c",
+                "echo $$ >\"$0/cgroup.procs\" && exec env -u ROWAN_JAVA_OPTS \"$@\"",
+                group.toString(),
+                Launcher.script().toString()));
+    command.addAll(arguments);
     ServerProcess process = ServerProcess.start(command, directory.resolve("log"));
     return new Server("small", process.awaitReady(), port, directory);
   }
@@ -192,6 +200,47 @@ final class SmallMachineIT {
       assertThat(
               client.kv().deleteRange(Requests.delete("/small/", "/small/25").build()).getDeleted())
           .isGreaterThan(16_000);
+    }
+  }
+
+  @Test
+  void watchWhosePreviousValuesWouldExhaustHeapIsCanceled() {
+    try (Server server = start("--endpoint=" + PostgresServer.shared().newDatabase());
+        Client client = server.client();
+        WatchSession watch = client.watch()) {
+      ByteString value = ByteString.copyFrom(new byte[3_000]);
+      IntStream.range(0, 30).forEach(batch -> client.kv().txn(hundredPuts(batch, value)));
+      watch.create(Requests.watch("/small/", "/small0").setPrevKv(true));
+      var _ = watch.next();
+
+      var _ = client.kv().deleteRange(Requests.delete("/small/", "/small0").build());
+
+      assertThat(watch.next())
+          .matches(next ->
+              next instanceof Received.Response(WatchResponse response) && response.getCanceled());
+      assertThat(client.kv().range(LIST).getKvsCount()).isZero();
+    }
+  }
+
+  @Test
+  void kineCommandRejectsValueThatWouldExhaustHeap() {
+    int port = Ports.free();
+    try (Server server =
+            launch(
+                port,
+                List.of(
+                    "kine",
+                    "--endpoint=sqlite://" + data.resolve("state.db"),
+                    "--listen-address=127.0.0.1:" + port,
+                    "--metrics-bind-address=0"));
+        Client client = server.client()) {
+      var put = PutRequest.newBuilder().setKey(LIST.getKey());
+
+      var _ = client.kv().put(put.setValue(ByteString.copyFrom(new byte[1_500_000])).build());
+
+      assertThatThrownBy(
+              () -> client.kv().put(put.setValue(ByteString.copyFrom(new byte[3_000_000])).build()))
+          .hasMessageFindingMatch("larger than max|request is too large");
     }
   }
 
