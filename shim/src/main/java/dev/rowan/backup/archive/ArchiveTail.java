@@ -8,7 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest state of an archive. A store may append to the archive only if it contains this state.
+ * The latest commit in an archive. A store may append to the archive only if its own log includes
+ * that commit.
  *
  * @param claimed the latest generation number that a writer has claimed, or 0 if there is none
  * @param generations all generations, oldest first

@@ -20,9 +20,10 @@ import org.slf4j.LoggerFactory;
  * Guards against a source that is still running after the switch. {@link #step} runs on the thread
  * {@code rowan-follow-former}.
  *
- * <p>The fence is raised again if it has been lifted, for example by a maintenance job that disarms
- * alarms after a defragmentation. {@link FencedLeases} handles lease renewals, which the fence
- * doesn't stop. A new cluster at the same address is left alone; see {@link SourceFingerprint}.
+ * <p>The source is fenced again if its fence has been removed, for example by a maintenance job
+ * that disarms alarms after a defragmentation. {@link FencedLeases} handles lease renewals, which
+ * the fence doesn't stop. A new cluster at the same address is left alone; see {@link
+ * SourceFingerprint}.
  */
 public final class FormerSource {
   private static final Logger log = LoggerFactory.getLogger(FormerSource.class);

@@ -82,7 +82,7 @@ final class KeyTree {
     return position < 0 ? null : leaf.entries[position];
   }
 
-  /** Replaces the entry from the last lookup with a newer entry. */
+  /** Replaces the entry that the latest lookup found with a newer entry. */
   void replace(KeyEntry entry) {
     copyPath();
     replaceBytes(entry);
@@ -157,7 +157,7 @@ final class KeyTree {
     return right;
   }
 
-  /** Replaces the entry from the last lookup with an entry that retains fewer changes. */
+  /** Replaces the entry that the latest lookup found with an entry that retains fewer changes. */
   void shorten(KeyEntry entry) {
     copyPath();
     long before = leaf.entries[position].garbageFrom();
@@ -166,7 +166,7 @@ final class KeyTree {
     recomputeGarbageBounds(before);
   }
 
-  /** Removes the entry from the last lookup, and merges nodes that have become small. */
+  /** Removes the entry that the latest lookup found, and merges nodes that have become small. */
   void remove() {
     copyPath();
     KeyEntry found = leaf.entries[position];

@@ -36,8 +36,8 @@ public final class FairQuota {
   private static final int COMPACTOR_VALUE_BYTES_MAX = 20;
 
   /**
-   * Controls how often the offending key owners are recomputed: whenever 1/{@code RESOLUTION} of
-   * the quota has been written or freed.
+   * The offending key owners are recomputed whenever 1/{@code RESOLUTION} of the quota has been
+   * written or freed.
    */
   private static final int RESOLUTION = 512;
 

@@ -37,8 +37,8 @@ class LongTasksTest {
   }
 
   /**
-   * Pruning waits for a compaction's hash, so that hash takes priority over the hashes that clients
-   * request (M-5).
+   * A compaction's hash is computed before the hashes that clients request, because pruning has to
+   * wait for it (M-5).
    */
   @Test
   void urgentTasksRunBeforeOrdinaryTasks() {
