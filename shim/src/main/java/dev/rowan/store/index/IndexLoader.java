@@ -147,20 +147,18 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
     runs.add(run);
   }
 
+  /** Turns a chunk into a run. The sort is stable, so the rows of each key stay in log order. */
   private static KeyEntry[] sort(KeyEntry[] rows) {
-    return sort(rows, 0, rows.length);
-  }
-
-  /**
-   * Sorts a slice of the rows with a simple merge sort. The JDK's sort isn't used, because
-   * JIT-compiling it would take longer than this whole sort.
-   */
-  private static KeyEntry[] sort(KeyEntry[] rows, int from, int to) {
-    if (to - from <= 1) {
-      return Arrays.copyOfRange(rows, from, to);
+    Arrays.sort(rows, IndexLoader::compare);
+    int size = 0;
+    for (KeyEntry row : rows) {
+      if (size > 0 && compare(rows[size - 1], row) == 0) {
+        rows[size - 1] = rows[size - 1].followedBy(row);
+      } else {
+        rows[size++] = row;
+      }
     }
-    int middle = (from + to) >>> 1;
-    return merge(sort(rows, from, middle), sort(rows, middle, to));
+    return trimmed(rows, size);
   }
 
   /** Merges two runs, which can't be used afterwards. */
