@@ -10,7 +10,7 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 
 @Suite.Ci
-final class PostgresOwnershipTest extends SchemaCheckContract {
+final class PostgresSchemaCheckTest extends SchemaCheckContract {
   private final String database = Server.newDatabase();
 
   @Override

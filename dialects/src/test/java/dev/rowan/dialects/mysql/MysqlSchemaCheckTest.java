@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
 @Suite.Ci
-final class MysqlOwnershipTest extends SchemaCheckContract {
+final class MysqlSchemaCheckTest extends SchemaCheckContract {
   private final String database = Server.newDatabase();
 
   @Override
