@@ -3,9 +3,9 @@ module dev.rowan/tools
 go 1.26.0
 
 require (
-	golang.org/x/term v0.47.0
+	golang.org/x/term v0.49.0
 	mvdan.cc/sh/moreinterp v0.0.0-20260817215856-d6550df7ed8d
-	mvdan.cc/sh/v3 v3.14.1
+	mvdan.cc/sh/v3 v3.15.0
 )
 
 require (
@@ -66,7 +66,7 @@ require (
 	go.uber.org/zap v1.27.1 // indirect
 	golang.org/x/crypto v0.58.0 // indirect
 	golang.org/x/net v0.61.0 // indirect
-	golang.org/x/sys v0.49.0 // indirect
+	golang.org/x/sys v0.51.0 // indirect
 	golang.org/x/text v0.43.0 // indirect
 	golang.org/x/time v0.15.0 // indirect
 	google.golang.org/genproto/googleapis/api v0.0.0-20260803160001-6ac0973c030d // indirect
