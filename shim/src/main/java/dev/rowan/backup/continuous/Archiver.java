@@ -43,7 +43,7 @@ final class Archiver {
    */
   static final Duration FENCE_PERIOD = Duration.ofMinutes(1);
 
-  private static final Duration RETENTION_PERIOD = Duration.ofHours(1);
+  static final Duration RETENTION_PERIOD = Duration.ofHours(1);
 
   /** The maximum delay before retrying after a failed call to the bucket. */
   private static final Duration RETRY_MAX = Duration.ofSeconds(10);
@@ -376,6 +376,9 @@ final class Archiver {
     status.resetAsNonWriter();
     if (checks.isWriterDue()) {
       var _ = attempt(BackupTask.WRITER, checks::writer);
+    }
+    if (checks.isKeysDue()) {
+      var _ = attempt(BackupTask.KEY, checks::keys);
     }
   }
 

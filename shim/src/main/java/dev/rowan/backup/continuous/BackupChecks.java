@@ -4,6 +4,7 @@ import com.google.common.collect.Comparators;
 import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.ArchiveException;
 import dev.rowan.backup.archive.ArchiveNotes;
+import dev.rowan.backup.archive.Generation;
 import dev.rowan.backup.bucket.BucketException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.rowanpb.ArchiveNote;
@@ -34,6 +35,7 @@ final class BackupChecks {
   private final Archive archive;
   private final TaskSchedule permissions;
   private final TaskSchedule writer;
+  private final TaskSchedule keys;
 
   private Duration pause;
   private boolean prepared;
@@ -51,6 +53,7 @@ final class BackupChecks {
     this.pause = pause;
     permissions = new TaskSchedule(shared.clocks());
     writer = new TaskSchedule(shared.clocks());
+    keys = new TaskSchedule(shared.clocks());
     heartbeatMillis = shared.clocks().millis();
   }
 
@@ -78,6 +81,23 @@ final class BackupChecks {
     Store store = shared.store();
     ArchiveNote note = ArchiveNotes.of(store.backup().notes(), store.head().clusterId()).note();
     return !shared.config().restoreIfEmpty() && !note.getUrl().equals(archive.toString());
+  }
+
+  boolean isKeysDue() {
+    return keys.isDue();
+  }
+
+  /**
+   * Fails if this host's key file can't decrypt every generation. A restore may run on any host, so
+   * the writer's check of its own key file isn't sufficient.
+   */
+  void keys() throws IOException {
+    keys.after(Archiver.FENCE_PERIOD);
+    List<Generation> generations = archive.generations();
+    ArchiveAudit.checkKeys(archive.withKeysOnDisk(), generations);
+    if (generations.stream().anyMatch(each -> each.ready() != null)) {
+      keys.after(Archiver.RETENTION_PERIOD);
+    }
   }
 
   boolean isWriterDue() {

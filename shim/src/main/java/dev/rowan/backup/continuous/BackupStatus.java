@@ -87,7 +87,7 @@ public final class BackupStatus {
    */
   synchronized void resetAsNonWriter() {
     archivedAt = clocks.millis();
-    failing.keySet().retainAll(Set.of(BackupTask.PERMISSIONS, BackupTask.WRITER));
+    failing.keySet().retainAll(Set.of(BackupTask.PERMISSIONS, BackupTask.WRITER, BackupTask.KEY));
   }
 
   /** Returns the error of the task's last attempt, or null if that attempt succeeded. */

@@ -3,6 +3,7 @@ package dev.rowan.backup.continuous;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.backup.archive.ArchiveKeys;
 import dev.rowan.backup.archive.Segments;
 import dev.rowan.base.etcd.Replies;
 import dev.rowan.dialects.LogRow;
@@ -13,6 +14,7 @@ import dev.rowan.proto.etcdserverpb.CompactionResponse;
 import dev.rowan.store.StoreConfig;
 import dev.rowan.store.request.Credentials;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -258,17 +260,42 @@ final class ArchiverTest extends BackedUpStores {
     assertThat(root()).doesNotExist();
   }
 
+  private Archiver followerOf(Machine leader) {
+    return new Archiver(
+        leader.store,
+        archive().open(),
+        config(disk("a")),
+        clocks,
+        new WriterRole(() -> false, true, 0),
+        () -> {});
+  }
+
+  @Test
+  void followerReportsItsReplacedKeyFileUntilTheKeyIsRestored() throws Exception {
+    String key = "11".repeat(32);
+    Path file = Files.writeString(directory.resolve("key"), key);
+    keys = ArchiveKeys.read(file);
+    Archiver follower = followerOf(start("a"));
+    follower.maintainGenerations();
+    assertThat(follower.status().error(BackupTask.KEY)).isNull();
+
+    Files.writeString(file, "22".repeat(32));
+    advanceClock(Duration.ofHours(1));
+    for (int i = 0; i < 2; i++) {
+      follower.maintainGenerations();
+      assertThat(follower.status().error(BackupTask.KEY)).contains("add that key");
+    }
+
+    Files.writeString(file, key);
+    advanceClock(Duration.ofMinutes(1));
+    follower.maintainGenerations();
+    assertThat(follower.status().error(BackupTask.KEY)).isNull();
+  }
+
   @Test
   void followerReportsErrorWhenLeaderStopsArchiving() throws Exception {
     Machine leader = start("a");
-    Archiver follower =
-        new Archiver(
-            leader.store,
-            archive().open(),
-            config(disk("a")),
-            clocks,
-            new WriterRole(() -> false, true, 0),
-            () -> {});
+    Archiver follower = followerOf(leader);
     for (int i = 0; i < 20; i++) {
       leader.tick();
       follower.maintainGenerations();
