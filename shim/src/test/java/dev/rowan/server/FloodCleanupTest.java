@@ -68,7 +68,7 @@ final class FloodCleanupTest {
               put(key, object(TERMINATING, 20));
               terminating.add(key);
             }))
-        .hasMessageContaining(NO_ROOM);
+        .hasMessageContainingAll(NO_ROOM, "it holds 100% of the store");
 
     assertThat(StoreInternals.quotaRefusals(server.store())).isEqualTo(2);
     assertOthersCanWrite();

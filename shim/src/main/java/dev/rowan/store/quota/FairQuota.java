@@ -305,8 +305,7 @@ public final class FairQuota {
     long roomBytes = Math.max(quotaBytes / 100, QuotaLevel.WRITES_END.of(quotaBytes) - usedBytes);
     boolean crowded = usedBytes >= QuotaLevel.CROWDED.of(quotaBytes);
     // From the CROWDED level onwards, assume no compression, because a flood may compress less well
-    // than
-    // earlier data.
+    // than earlier data.
     double compression = Math.min(now.compressionSince(since), crowded ? 1 : Double.MAX_VALUE);
     return Offenders.find(now, since, (long) (roomBytes * compression), crowded);
   }
@@ -350,7 +349,7 @@ public final class FairQuota {
     if (usedBytes >= allowance.cutoff(compacts).of(quotaBytes) && !cannotWait) {
       throw refusals.refuse(
           allowance == Allowance.OFFENDER_GROWS && offence != null
-              ? new QuotaRefusals.Cleanup(offence.owner())
+              ? new QuotaRefusals.Cleanup(offence)
               : new QuotaRefusals.Full(),
           expectsRoom || exemption != Exemption.NONE);
     }

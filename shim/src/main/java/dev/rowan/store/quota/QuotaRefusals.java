@@ -44,7 +44,11 @@ final class QuotaRefusals {
    *     it
    */
   record Offence(KeyOwner owner, long bytes, long storeBytes, boolean inOldRevisions)
-      implements Reason {}
+      implements Reason {
+    long sharePercent() {
+      return Math.round(100.0 * bytes / storeBytes);
+    }
+  }
 
   /** The write would exceed a limit set by {@code --quota-limits}. */
   record OverLimit(KeyOwner owner, long bytes, long limitBytes) implements Reason {}
@@ -53,7 +57,7 @@ final class QuotaRefusals {
    * A key owner that filled the store has also used up the extra space allowed for deleting its
    * objects.
    */
-  record Cleanup(KeyOwner owner) implements Reason {}
+  record Cleanup(Offence offence) implements Reason {}
 
   /** The store has been filled by etcd leases, which don't belong to any key prefix. */
   record Leases(int count) implements Reason {}
@@ -110,20 +114,20 @@ final class QuotaRefusals {
       case Offence offence when offence.owner.equals(KeyOwner.STORE) ->
           "%s have filled the store up to its reserve (quota %s). %s"
               .formatted(offence.owner.text(), size(quotaBytes), REMEDY);
-      case Offence(var owner, long bytes, long storeBytes, _) ->
+      case Offence offence ->
           "%s has filled the store up to its reserve, and holds %d%% of it (%s with old revisions, quota %s). %s"
               .formatted(
-                  owner.text(),
-                  Math.round(100.0 * bytes / storeBytes),
-                  size(bytes),
+                  offence.owner.text(),
+                  offence.sharePercent(),
+                  size(offence.bytes),
                   size(quotaBytes),
                   REMEDY);
       case OverLimit(var owner, long bytes, long limitBytes) ->
           "this write would exceed the limit of %s for %s, which holds %s with old revisions. %s, or when --quota-limits is raised"
               .formatted(size(limitBytes), owner.text(), size(bytes), REMEDY);
-      case Cleanup(var owner) ->
-          "%s has filled the store up to its reserve, and has no room left for updates (quota %s). Remove the finalizers of its objects, delete other data, or raise --quota-backend-bytes"
-              .formatted(owner.text(), size(quotaBytes));
+      case Cleanup(var offence) ->
+          "%s has filled the store up to its reserve, and has no room left for updates (it holds %d%% of the store, quota %s). Remove the finalizers of its objects, delete other data, or raise --quota-backend-bytes"
+              .formatted(offence.owner.text(), offence.sharePercent(), size(quotaBytes));
       case Leases(int leases) ->
           "%d leases have filled the store up to its reserve. Stop the client that grants them, and revoke them"
               .formatted(leases);
