@@ -111,7 +111,7 @@ function backup({backup: state}) {
   if (!state.writer) {
     return figure('Backup', 'By the leader', 'Its console shows the progress.');
   }
-  return !Number(state.oldest_ms) ? figure('Backup', 'Nothing saved yet') : [
+  return !Number(state.oldest_ms) ? figure('Backup', 'Not written by this server yet', 'See rowan backup list.') : [
     figure('Backup saved', `${duration(Number(state.lag_ms ?? 0) / 1000)} ago`, ['Restorable from ', timeText(state.oldest_ms, 'exact')]),
     figure('Test restore passed', Number(state.good_drill_ms) ? timeText(state.good_drill_ms, 'ago') : 'Not yet'),
   ];
@@ -132,8 +132,9 @@ function mirror(state) {
 }
 
 function servers(status) {
-  const role = ({unreachable, learner, leader}) =>
-    unreachable ? 'unreachable' : learner ? 'learner' : leader ? 'leader' : status.mode === 'QUORUM' ? 'follower' : 'running';
+  const role = ({unreachable, learner, joining, leader}) =>
+    unreachable ? 'unreachable' : learner ? 'learner' : joining ? 'joining'
+      : leader ? 'leader' : status.mode === 'QUORUM' ? 'follower' : 'running';
   const members = [...status.members ?? []].sort((one, other) => (one.name ?? '').localeCompare(other.name ?? ''));
   return h('section', {id: 'servers'},
     h('h2', {}, {QUORUM: 'Members', DATABASE: 'Instances'}[status.mode] ?? 'Server'),
