@@ -58,8 +58,8 @@ quorum:
   # What a member without data does. With auto, it joins the quorum if it has been added, and creates
   # one only if all other members are empty too. new and existing behave as in etcd.
   initialClusterState: auto
-  # Distinguishes quorums whose members have the same URLs. Defaults to the namespace and release
-  # name. Change it only when restoring a snapshot.
+  # Distinguishes quorums whose members have the same URLs. Defaults to the namespace and the full
+  # name, such as default-prod-rowan. Change it only when restoring a snapshot.
   initialClusterToken: ""
   persistence:
     size: 8Gi
@@ -268,7 +268,7 @@ securityContext:
 
 serviceAccount:
   create: true
-  # Defaults to the release name, or to "default" if create is false.
+  # Defaults to the full name, such as prod-rowan, or to "default" if create is false.
   name: ""
   annotations: {}
 
