@@ -21,10 +21,10 @@
  * between members. {@code member} assembles these parts.
  *
  * <p><b>Writes.</b> If this member is the leader, {@link dev.rowan.raft.RaftMember#propose} appends
- * the entry to the Ratis log ({@code Proposals}, {@code ProposalAppender}). One {@code Appender} for each
- * other member sends the entry immediately, while Ratis syncs it to the local disk. The other
- * members sync it too. Ratis commits the entry once it is on disk on a majority that includes the
- * leader. On each member, the {@code Applier} passes the entry to the state machine, and on the
+ * the entry to the Ratis log ({@code Proposals}, {@code ProposalAppender}). One {@code Appender}
+ * for each other member sends the entry immediately, while Ratis syncs it to the local disk. The
+ * other members sync it too. Ratis commits the entry once it is on disk on a majority that includes
+ * the leader. On each member, the {@code Applier} passes the entry to the state machine, and on the
  * leader it also completes the proposal's future.
  *
  * <p><b>At most once.</b> A proposal is appended only once. Therefore, when an entry of a later

@@ -341,8 +341,7 @@ public final class QuorumLog implements SharedLog {
   public boolean idle() throws LogException {
     file.idle();
     // Return true so that the sequencer calls this method again, because Raft may write to the file
-    // without the
-    // sequencer noticing.
+    // without the sequencer noticing.
     return true;
   }
 

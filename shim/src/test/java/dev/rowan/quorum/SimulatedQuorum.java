@@ -655,7 +655,8 @@ final class SimulatedQuorum {
 
   /**
    * Forces a new cluster from the member with the most up-to-date log. If that member refuses,
-   * tries the next one. The manual restores from that member's export instead, which isn't simulated.
+   * tries the next one. The manual restores from that member's export instead, which isn't
+   * simulated.
    */
   private void followRunbook(Runbooks logged, Collection<SimulatedMember> up) throws Exception {
     steps.add("runbook");

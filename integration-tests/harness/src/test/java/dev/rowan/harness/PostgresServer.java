@@ -55,8 +55,7 @@ public final class PostgresServer implements DatabaseServer {
             "full_page_writes=off",
             "wal_init_zero=off",
             // With the default autovacuum_naptime, autovacuum would visit the database of every
-            // finished test
-            // once a minute.
+            // finished test once a minute.
             "autovacuum_naptime=1d",
             "max_connections=300");
   }

@@ -126,8 +126,7 @@ public final class Defragmenter {
       for (Stopwatch step = Stopwatch.createStarted(); work.step(); step.reset().start()) {
         // Pause for as long as the step took, to let writers run. Without a pause, this thread
         // would reacquire the lock on a quorum member's database file before a waiting thread had
-        // woken
-        // up.
+        // woken up.
         LockSupport.parkNanos(Math.min(step.elapsed().toNanos(), PAUSE_MAX.toNanos()));
       }
       metrics.defragmented(total.elapsed().toNanos());

@@ -97,8 +97,7 @@ class OptionsFuzzTest extends FuzzContract {
     String text = new String(input, StandardCharsets.UTF_8);
     String rejection = rejection(List.of("--config-file=" + file));
     // Skip the check if the endpoint's password also appears later in the file. That occurrence is
-    // part of
-    // another option, which an error may legitimately quote.
+    // part of another option, which an error may legitimately quote.
     if (text.startsWith(ENDPOINT) && text.indexOf(SECRET, ENDPOINT.length()) < 0) {
       assertThat(rejection).doesNotContain(SECRET);
     }
