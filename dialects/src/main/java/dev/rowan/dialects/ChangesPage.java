@@ -29,7 +29,7 @@ public final class ChangesPage {
    *
    * @param known the head after which the page starts
    * @param head the head of the log in the snapshot being read
-   * @param prunedRevision the latest revision from which a row has been pruned
+   * @param prunedRevision the highest revision of any pruned row
    * @param forgottenPosition the position up to which the tombstones of meta rows may have been
    *     deleted
    * @throws LogException.Rewound if the log went backwards

@@ -270,7 +270,7 @@ public interface HistoryContract extends LogFixture {
    * database server.
    */
   @Test
-  default void moveStopsEarlyOnLargeRows() throws LogException {
+  default void movingRowsToHistoryStopsEarlyIfTheyAreLarge() throws LogException {
     ByteString value = ByteString.copyFrom(new byte[3 << 19]);
     List<LogRow> all = new ArrayList<>();
     for (int i = 0; i < 200; i++) {

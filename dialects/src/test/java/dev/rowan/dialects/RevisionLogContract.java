@@ -139,7 +139,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void valueOfMaximumEtcdRequestSizeIsStored() throws LogException {
+  void valueAsLargeAsEtcdRequestLimitCanBeStored() throws LogException {
     byte[] value = new byte[3 << 19];
     Arrays.fill(value, (byte) 7);
     LogRow row = batches.put(ByteString.copyFromUtf8("big"), ByteString.copyFrom(value));

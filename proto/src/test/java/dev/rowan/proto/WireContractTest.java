@@ -80,7 +80,7 @@ class WireContractTest {
   }
 
   @Test
-  void fieldsMatchEtcdWireTable() throws IOException {
+  void protobufFieldsMatchEtcdSchema() throws IOException {
     List<String> ours = new ArrayList<>();
     for (FileDescriptor file : FILES) {
       file.getMessageTypes().forEach(message -> addFields(message, ours));

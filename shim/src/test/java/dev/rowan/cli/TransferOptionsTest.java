@@ -104,7 +104,7 @@ class TransferOptionsTest {
   /** The flag has the same meaning as in etcd and etcdutl. */
   @ParameterizedTest
   @ValueSource(strings = {"import --from /etcd", "restore /etcd"})
-  void walDirFlagSetsLocationOfEtcdLog(String line) throws Exception {
+  void walDirFlagSetsEtcdWalDirectory(String line) throws Exception {
     Invocation.RestoreJob restore =
         (Invocation.RestoreJob) parse(line + " --wal-dir /log --data-dir /d");
 

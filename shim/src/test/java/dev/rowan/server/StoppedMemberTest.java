@@ -60,7 +60,7 @@ class StoppedMemberTest {
   }
 
   @Test
-  void copyAtEarlierTimeContainsOldValue() {
+  void pointInTimeCopyContainsOldValue() {
     String copied = run("copy", url("rowan.db"), url("copy.db"), "--at=2025-06-01T12:00:30Z");
 
     assertThat(copied).contains("copied");

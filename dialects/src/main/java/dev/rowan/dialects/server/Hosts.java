@@ -43,7 +43,7 @@ public final class Hosts implements AutoCloseable {
   /** The interval between checks of the other addresses. */
   private static final Duration CHECK_PERIOD = Duration.ofSeconds(1);
 
-  /** How often the choice of server is re-evaluated while more than one server accepts writes. */
+  /** How often the primary is selected again while several servers are writable. */
   private static final Duration RIVAL_PERIOD = Duration.ofSeconds(5);
 
   /** How long to wait for the remaining servers after finding one that accepts writes. */

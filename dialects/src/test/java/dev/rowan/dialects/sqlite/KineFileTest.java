@@ -160,7 +160,7 @@ final class KineFileTest {
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void unlockedFileOpenInAnotherProcessIsNotReplaced() throws Exception {
+  void fileIsNotReplacedWhileAnotherProcessHasItOpenWithoutLock() throws Exception {
     writeKine(named);
     var _ = writeStore(staging);
     Process holder =

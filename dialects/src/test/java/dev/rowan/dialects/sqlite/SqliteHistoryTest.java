@@ -60,7 +60,7 @@ final class SqliteHistoryTest {
 
   @ParameterizedTest
   @CsvSource({"true,true", "true,false", "false,true", "false,false"})
-  void copyFromAnotherMemberReplacesFileWithOrWithoutHistory(boolean keeps, boolean othersKeep)
+  void peerSnapshotIsInstalledWhetherOrNotItHasHistory(boolean keeps, boolean othersKeep)
       throws Exception {
     Path copy = directory.resolve("copy.db");
     try (MemberFile other = MemberFile.open(directory.resolve("other.db"), CLUSTER);

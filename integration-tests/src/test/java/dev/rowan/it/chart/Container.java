@@ -30,7 +30,7 @@ record Container(Rendered workload) {
     return workload.list(containerPath("args")).stream().map(Object::toString).toList();
   }
 
-  /** Returns the number of the container port with the given name. */
+  /** Resolves a named container port to its number. */
   String port(String name) {
     return String.valueOf(
         Rendered.named(workload.list(containerPath("ports")), name).get("containerPort"));

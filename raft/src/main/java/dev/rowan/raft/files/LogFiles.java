@@ -228,8 +228,8 @@ public record LogFiles(Path directory) {
   }
 
   /**
-   * Makes the names of new and renamed files durable. Ratis syncs only their contents, so after a
-   * power failure a member could otherwise vote twice in the same term.
+   * Syncs the directory, so that file creations and renames are durable. Ratis syncs only the
+   * files, so after a power failure a member could otherwise vote twice in the same term.
    */
   public void sync() throws IOException {
     DurableFiles.syncDirectory(directory);

@@ -23,8 +23,8 @@ final class LogRetention {
   private final LongUnaryOperator deletable;
 
   /**
-   * @param deletable lowers the index of the last entry to delete, so that entries are retained for
-   *     members that are receiving a snapshot
+   * @param deletable caps the truncation index, to keep the entries needed by members that are
+   *     receiving a snapshot
    */
   LogRetention(
       RaftConfig.Limits limits,

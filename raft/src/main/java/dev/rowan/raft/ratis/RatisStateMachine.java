@@ -42,9 +42,8 @@ final class RatisStateMachine extends BaseStateMachine {
   private final Ratis.Events events;
 
   /**
-   * The membership entries, keyed by log index, from the one that was in effect at startup onwards.
-   * Older entries are kept so that {@link #membersAt} can find the membership at a snapshot's
-   * position.
+   * The membership entry in effect at startup and all later ones, keyed by log index. Superseded
+   * entries are kept so that {@link #membersAt} can find the membership at a snapshot's position.
    */
   private final NavigableMap<Long, LogEntryProto> members = new ConcurrentSkipListMap<>();
 

@@ -223,7 +223,7 @@ final class ArchiveLineage {
       ArchiveNotes notes,
       long kept)
       throws IOException, LogException {
-    // Reading the head is linearizable and happens after reading the archive, so the head includes
+    // The store's head is read linearizably after the archive, so it includes
     // every write that this store has archived.
     long revision = Math.min(kept, (shared ? log.head() : headAtStartup).revision());
     boolean possible =

@@ -14,7 +14,10 @@ public interface Progress {
    */
   void at(long done, long all);
 
-  /** Returns a listener for one of several steps of equal length. Steps are numbered from 0. */
+  /**
+   * Returns a listener that maps one step's progress to the overall progress. All steps have the
+   * same weight. Steps are numbered from 0.
+   */
   default Progress step(int step, int steps) {
     return (done, all) -> at(done + step * all, steps * all);
   }

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * An address to listen on, with its URLs. As in etcd, a URL with TLS and one without may share an
- * address. The path of a unix URL is everything after the two slashes, and may be relative.
+ * An address to listen on, with its URLs. As in etcd, TLS and plaintext URLs may share an address.
+ * The path of a unix URL is everything after the two slashes, and may be relative.
  */
 record ListenAddress(SocketAddress address, List<URI> urls) {
   ListenAddress {

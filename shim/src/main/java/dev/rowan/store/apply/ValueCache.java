@@ -171,7 +171,7 @@ public final class ValueCache {
   }
 
   /**
-   * Reads the rows that are still null in {@code found}, using at most one query.
+   * Fills in the null elements of {@code found}, using at most one query.
    *
    * @param found one element for each id. An element stays null if the log no longer has the row
    * @return false if the uncached values exceed {@code bytesMax} bytes, in which case their

@@ -89,7 +89,7 @@ public final class SimpleTokens {
     }
   }
 
-  /** Generates the random letters of a new token. */
+  /** Generates the random prefix of a new token. */
   public static String randomPrefix() {
     StringBuilder randomPrefix = new StringBuilder(PREFIX_LENGTH);
     for (int i = 0; i < PREFIX_LENGTH; i++) {

@@ -374,9 +374,9 @@ final class Recovery {
   }
 
   /**
-   * Reads the whole log to verify that a database restore has finished. MySQL restores a dump table
-   * by table, so a batch appended during the restore would be partly overwritten. The check is
-   * skipped if a standby was promoted.
+   * Reads the whole log to verify that a database restore has finished. MySQL restores a dump one
+   * table at a time, so a batch appended during the restore would be partly overwritten. The check
+   * is skipped if a standby was promoted.
    */
   private void checkRestoreIsComplete(Timeline before) throws LogException {
     if (isPromotion(before)) {

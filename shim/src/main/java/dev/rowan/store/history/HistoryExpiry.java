@@ -94,8 +94,8 @@ public final class HistoryExpiry {
    *
    * @param config null if this instance runs without a history, in which case any existing history
    *     expires
-   * @param responsible whether this instance deletes rows, because it is the leader or has its own
-   *     history
+   * @param responsible whether this instance deletes expired rows; true if it is the leader or has
+   *     its own history
    * @param readers an executor whose threads may block on the database
    */
   public HistoryExpiry(

@@ -210,7 +210,7 @@ public final class KeyIndexView implements StoreView {
    * The size of a set of rows, in bytes. The size of a row is that of its key and value plus {@link
    * KeyEntry#ROW_BYTES}.
    *
-   * @param live the size of the latest rows of the live keys
+   * @param live the total size of each live key's current row
    * @param kept the size of all rows that have not been pruned
    */
   public record Bytes(long live, long kept) {

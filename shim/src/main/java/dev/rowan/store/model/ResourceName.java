@@ -38,7 +38,7 @@ public final class ResourceName {
   }
 
   /**
-   * Returns the length of the resource prefix for a key that belongs to a Kubernetes cluster.
+   * Returns the length of a Kubernetes key's resource prefix.
    *
    * @param root the length of kube-apiserver's {@code --etcd-prefix}, including the trailing slash
    */

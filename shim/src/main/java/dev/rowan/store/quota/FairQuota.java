@@ -83,7 +83,7 @@ public final class FairQuota {
   private long admittedBytes;
   private long compactRevision;
 
-  /** The batch that a command is applied to. */
+  /** The pending batch that collects a command's changes. */
   public interface Batch {
     /** Returns a view of the index that includes the batch's changes. */
     KeyIndexView view();

@@ -39,7 +39,7 @@ final class ResourceSizes {
   private @Nullable ByteString contiguousGroup;
 
   /**
-   * The size of a group.
+   * The size of a group of keys.
    *
    * @param bytes the size of the live keys and their current values
    * @param oldBytes the size of the rows of older revisions

@@ -99,7 +99,7 @@ class LastServedTest {
   }
 
   @Test
-  void revisionIsBumpedIfOnlyBackupRevealsLostWrites() throws Exception {
+  void revisionIsBumpedWhenBackupIsSoleEvidenceOfLostWrites() throws Exception {
     String backup = "--backup-url=file://" + Files.createDirectory(directory.resolve("bucket"));
     long lost = restoreOlderFile(backup);
     Files.delete(Path.of(file() + "-served"));

@@ -77,7 +77,7 @@ final class LeaseExpiryTest {
   }
 
   @Test
-  void storeWithoutLeasesRunsNoLeaseExpiry() {
+  void leaseExpiryDoesNotRunIfStoreHasNoLeases() {
     new LeaseExpiry(new FakeLeadership(), true, submitted::add).expire(false);
     new LeaseExpiry(new FakeLeadership(), false, submitted::add).expire(false);
 
