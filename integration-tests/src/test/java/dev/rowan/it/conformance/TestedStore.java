@@ -27,6 +27,7 @@ import java.util.stream.LongStream;
  */
 final class TestedStore implements AutoCloseable {
   private static final String ROOT = "root";
+  private static final int BATCH_SIZE = 25;
 
   private final Server server;
   private final Client client;
@@ -66,15 +67,18 @@ final class TestedStore implements AutoCloseable {
   }
 
   /**
-   * Writes a key repeatedly until the store reaches the given revision. The puts are sent
-   * concurrently, so that they share commits.
+   * Writes a key repeatedly until the store reaches the given revision. The puts are sent in
+   * concurrent batches, so that they share commits. Each batch has its own deadline, because an
+   * emulated server can need more than a minute for all of them.
    */
   void advance(long revision) {
-    var kv = KVGrpc.newFutureStub(client.channel()).withDeadlineAfter(Client.CALL_TIMEOUT);
-    LongStream.range(revision(), revision)
-        .mapToObj(_ -> kv.put(Requests.put("advance", "").build()))
-        .toList()
-        .forEach(Futures::getUnchecked);
+    for (long left = revision - revision(); left > 0; left -= BATCH_SIZE) {
+      var kv = KVGrpc.newFutureStub(client.channel()).withDeadlineAfter(Client.CALL_TIMEOUT);
+      LongStream.range(0, Math.min(left, BATCH_SIZE))
+          .mapToObj(_ -> kv.put(Requests.put("advance", "").build()))
+          .toList()
+          .forEach(Futures::getUnchecked);
+    }
   }
 
   /** Deletes all keys, leases, users and roles, and compacts everything. */
