@@ -122,6 +122,21 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
+  void unwritableArchiveIsNotShownAsSavedBackup() throws IOException {
+    Path file = Files.createFile(Server.newDirectory("archive").resolve("file"));
+    try (Server own =
+        Embedded.overSqlite("--enable-console", "--backup-url=file://" + file + "/archive")) {
+      await()
+          .until(() -> Scrape.of(own.port()).value("rowan_backup_failing{task=\"snapshot\"}") > 0);
+
+      open(own, "");
+
+      awaitText("#figures", "Not written by this server yet", "rowan backup list");
+      awaitText("#problems", "The backup is failing");
+    }
+  }
+
+  @Test
   void mirrorShowsItsLagEvenWhileSourceIsDown() {
     Server source = Embedded.overSqlite();
     String url = Members.url(source.port());
