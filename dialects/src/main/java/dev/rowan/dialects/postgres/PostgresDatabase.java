@@ -78,11 +78,12 @@ public final class PostgresDatabase extends ServerDatabase {
   /**
    * Disables any timeouts that the operator has configured, since they are meant for short
    * statements. transaction_timeout requires PostgreSQL 17, and idle_session_timeout requires
-   * PostgreSQL 14.
+   * PostgreSQL 14. The query avoids pg_settings, which takes longer to read than a typical append.
    */
   private static final String NO_LIMITS =
-      "SELECT set_config(name, '0', %s) FROM pg_settings"
-          + " WHERE name IN ('statement_timeout', 'transaction_timeout', 'idle_session_timeout')";
+      "SELECT set_config(name, '0', %s) FROM unnest("
+          + "ARRAY['statement_timeout', 'transaction_timeout', 'idle_session_timeout'])"
+          + " AS name WHERE current_setting(name, true) IS NOT NULL";
 
   /**
    * Disables the timeouts for the whole session. Used for VACUUM, which can't run inside a
