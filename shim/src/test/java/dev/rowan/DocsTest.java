@@ -83,19 +83,24 @@ class DocsTest {
     for (Path source : Sources.all()) {
       known.merge(Sources.simpleName(source), Files.readString(source), String::concat);
     }
+    List<String> unknown = new ArrayList<>();
     for (Path document : Documents.all()) {
       for (String code : Documents.code(document)) {
         Matcher named = CLASS.matcher(code);
-        if (named.matches()) {
-          assertThat(known).as("%s in %s", code, document).containsKey(named.group(1));
-          if (named.group(2) != null) {
-            assertThat(known.get(named.group(1)))
-                .as("%s in %s", code, document)
-                .containsPattern("\\b" + named.group(2) + "\\b");
-          }
+        if (!named.matches()) {
+          continue;
+        }
+        String source = known.get(named.group(1));
+        String member = named.group(2);
+        if (source == null
+            || (member != null
+                && !Pattern.compile("\\b" + member + "\\b").matcher(source).find())) {
+          unknown.add(code + " in " + document);
         }
       }
     }
+
+    assertThat(unknown).as("names in backticks that match no class or member").isEmpty();
   }
 
   @Test
