@@ -12,6 +12,9 @@ import java.util.List;
 
 /** Starts real etcd servers, which the tests use as the reference. */
 public final class Etcd {
+  /** The {@link Server#name} of every etcd server. */
+  public static final String NAME = "etcd";
+
   /**
    * The message that etcd logs once it can handle SIGTERM. etcd installs its signal handler only
    * after it has become ready.
@@ -35,7 +38,7 @@ public final class Etcd {
     String peerUrl = Members.url(peerPort);
     ServerProcess process =
         launch(directory, "oracle", port, peerPort, "oracle=" + peerUrl, peerUrl, flags);
-    return new Server("etcd", process.awaitReady(), port, directory);
+    return new Server(NAME, process.awaitReady(), port, directory);
   }
 
   /**

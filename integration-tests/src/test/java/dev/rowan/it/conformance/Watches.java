@@ -1,5 +1,6 @@
 package dev.rowan.it.conformance;
 
+import dev.rowan.it.Etcd;
 import dev.rowan.it.StreamSession.Received;
 import dev.rowan.it.WatchSession;
 import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
@@ -129,14 +130,23 @@ public final class Watches implements AutoCloseable {
   /**
    * Creates a watcher and records the response that confirms its creation. All other responses are
    * buffered for {@link #report}.
+   *
+   * <p>etcd can send the first events of a watcher with ID -1 before the confirmation, because it
+   * treats them as progress notifications. Only in that case are the responses put in order.
    */
   public void open(WatchCreateRequest.Builder request) {
     startRevisionMax = Math.max(startRevisionMax, request.getStartRevision());
     session.create(request);
+    List<WatchResponse> responses = new ArrayList<>();
     WatchResponse response;
     do {
-      response = takeResponse();
+      response = response(session.next());
+      responses.add(response);
     } while (!response.getCreated());
+    if (request.getWatchId() == -1 && side.name().equals(Etcd.NAME)) {
+      responses.addFirst(responses.removeLast());
+    }
+    responses.forEach(this::keep);
     side.recordStep(side.text(request.build()), side.text(response));
   }
 
@@ -196,14 +206,9 @@ public final class Watches implements AutoCloseable {
   }
 
   private WatchResponse keep(Received<WatchResponse> received) {
-    return switch (received) {
-      case Received.Response<WatchResponse>(WatchResponse response) -> {
-        keep(response);
-        yield response;
-      }
-      case Received.End<WatchResponse>(var status) ->
-          throw new IllegalStateException("the watch stream ended: " + status);
-    };
+    WatchResponse response = response(received);
+    keep(response);
+    return response;
   }
 
   private void keep(WatchResponse response) {
@@ -222,6 +227,14 @@ public final class Watches implements AutoCloseable {
       lines.add(side.text(response));
     }
     lines.addAll(render(response));
+  }
+
+  private static WatchResponse response(Received<WatchResponse> received) {
+    return switch (received) {
+      case Received.Response<WatchResponse>(WatchResponse response) -> response;
+      case Received.End<WatchResponse>(var status) ->
+          throw new IllegalStateException("the watch stream ended: " + status);
+    };
   }
 
   private static boolean isProgress(WatchResponse response) {
