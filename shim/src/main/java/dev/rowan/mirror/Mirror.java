@@ -160,7 +160,9 @@ public final class Mirror implements Upstream, AutoCloseable {
     former = new FormerSource(copy, source, timing);
     leaderGate = CallGate.requiringLeader(this::hasLeader);
     loginGate = CallGate.forAllCalls(this::mayServe, EtcdError.USER_EMPTY);
-    relay = new Relay(copy, source, relayed, keeper, polling::wake, timing, host.memory());
+    var renewals = new RenewalGate(copy, timing);
+    relay =
+        new Relay(copy, source, relayed, renewals, keeper, polling::wake, timing, host.memory());
     leaseGate = CallGate.requiringLeader(() -> reachesSource() || relay.isRenewing());
     service =
         new TakeoverService(new Switch(copy, source, lag, directWrites, copier, timing), host);
@@ -174,6 +176,9 @@ public final class Mirror implements Upstream, AutoCloseable {
     loops.put(
         new Loop("check", host, timing.retry()),
         new CopyCheck(copy, source, timing, first.comparison())::step);
+    if (store.isShared()) {
+      loops.put(new Loop("renewals", host, timing.retry()), renewals::step);
+    }
     register(host.metrics().register());
     copy.mirrorStore.follow(this);
   }

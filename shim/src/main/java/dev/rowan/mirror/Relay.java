@@ -88,6 +88,7 @@ final class Relay implements AutoCloseable {
   private final LocalCopy copy;
   private final Source source;
   private final RelayedWrites relayed;
+  private final RenewalGate renewals;
   private final SourceMonitor keeper;
   private final Runnable checkSource;
   private final MirrorTiming timing;
@@ -115,6 +116,7 @@ final class Relay implements AutoCloseable {
       LocalCopy copy,
       Source source,
       RelayedWrites relayed,
+      RenewalGate renewals,
       SourceMonitor keeper,
       Runnable checkSource,
       MirrorTiming timing,
@@ -122,6 +124,7 @@ final class Relay implements AutoCloseable {
     this.copy = copy;
     this.source = source;
     this.relayed = relayed;
+    this.renewals = renewals;
     this.keeper = keeper;
     this.checkSource = checkSource;
     this.timing = timing;
@@ -392,7 +395,7 @@ final class Relay implements AutoCloseable {
                     ? CompletableFuture.completedFuture(false)
                     : CompletableFuture.failedFuture(failure))
             .thenCompose(copied ->
-                copy.currentOwnership()
+                (renewed ? renewals.ownership() : copy.currentOwnership())
                     .thenAccept(now -> answer(call, response, copied, sentOwnership, now)))
             .exceptionally(_ -> {
               // The source has applied the command, so the error must not imply that the command

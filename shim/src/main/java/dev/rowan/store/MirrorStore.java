@@ -7,6 +7,8 @@ import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.MetaRows;
 import dev.rowan.dialects.RowId;
 import dev.rowan.store.model.MirrorRows;
 import dev.rowan.store.request.Caller;
@@ -57,6 +59,15 @@ public final class MirrorStore {
    */
   public Map<ByteString, ByteString> rows() {
     return parts.state.ownership().committed().all();
+  }
+
+  /**
+   * Reads one of the {@link MirrorRows} from the database, without waiting for this instance to
+   * catch up. This method blocks while it scans all meta rows.
+   */
+  public @Nullable ByteString storedRow(ByteString id) throws LogException {
+    MetaRow row = MetaRows.read(log).find(MirrorRows.BUCKET, id);
+    return row == null ? null : row.blob();
   }
 
   /**

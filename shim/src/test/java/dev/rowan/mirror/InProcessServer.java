@@ -1,5 +1,6 @@
 package dev.rowan.mirror;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.api.access.Passwords;
 import dev.rowan.api.rpc.AuthService;
 import dev.rowan.api.rpc.KvService;
@@ -7,6 +8,8 @@ import dev.rowan.api.rpc.LeaseService;
 import dev.rowan.api.rpc.MaintenanceService;
 import dev.rowan.api.rpc.WatchService;
 import dev.rowan.backup.snapshot.Snapshots;
+import dev.rowan.backup.transfer.LiveEtcd;
+import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.base.etcd.Replies;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
@@ -106,6 +109,12 @@ final class InProcessServer implements AutoCloseable {
 
   ManagedChannel connect(ClientInterceptor... interceptors) {
     return InProcessChannelBuilder.forName(name).intercept(interceptors).build();
+  }
+
+  /** Connects as a mirror connects to its source. Any URL leads to this store. */
+  LiveEtcd connectAsSource(URI url, ClientInterceptor... interceptors) {
+    return LiveEtcd.over(
+        new LiveSource(url, null, null, null, null, ByteString.EMPTY), connect(interceptors));
   }
 
   /** Aborts all calls and stops responding. */

@@ -564,7 +564,7 @@ class MirrorTest {
     }
   }
 
-  private static void append(RevisionLog log, MetaRow row) throws LogException {
+  static void append(RevisionLog log, MetaRow row) throws LogException {
     Head head = log.head();
     log.append(
         new Batch(

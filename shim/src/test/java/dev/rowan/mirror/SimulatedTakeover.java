@@ -3,12 +3,10 @@ package dev.rowan.mirror;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreSource;
 import dev.rowan.backup.transfer.LiveEtcd;
-import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.Replies;
 import dev.rowan.dialects.Batch;
@@ -234,9 +232,7 @@ final class SimulatedTakeover implements AutoCloseable {
   }
 
   LiveEtcd connect(URI url, ClientInterceptor... link) {
-    return LiveEtcd.over(
-        new LiveSource(url, null, null, null, null, ByteString.EMPTY),
-        sources.get(url.getPort() - 1).connect(link));
+    return sources.get(url.getPort() - 1).connectAsSource(url, link);
   }
 
   /**

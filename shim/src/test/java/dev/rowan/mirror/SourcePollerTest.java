@@ -3,9 +3,6 @@ package dev.rowan.mirror;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.google.protobuf.ByteString;
-import dev.rowan.backup.transfer.LiveEtcd;
-import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.mirror.copy.InitialCopy;
 import dev.rowan.mirror.copy.Lag;
@@ -45,10 +42,7 @@ class SourcePollerTest {
     List<URI> urls = List.of(SimulatedTakeover.url(0));
     try (InProcessServer etcd =
         InProcessServer.owner(Endpoint.parse("", directory.resolve("source")), SmallStore.host())) {
-      Source.Connector connector =
-          url ->
-              LiveEtcd.over(
-                  new LiveSource(url, null, null, null, null, ByteString.EMPTY), etcd.connect());
+      Source.Connector connector = etcd::connectAsSource;
       try (var first =
           new InitialCopy(urls, connector, InProcessServer.CONFIG, new CompletableFuture<>())) {
         assertThat(first.attempt(endpoint)).isTrue();
@@ -77,10 +71,7 @@ class SourcePollerTest {
             InProcessServer.owner(Endpoint.parse("", directory.resolve("b")), SmallStore.host())) {
       var named = new AtomicReference<>(etcd);
       Source.Connector connector =
-          url ->
-              LiveEtcd.over(
-                  new LiveSource(url, null, null, null, null, ByteString.EMPTY),
-                  (url.equals(name) ? named.get() : etcd).connect());
+          url -> (url.equals(name) ? named.get() : etcd).connectAsSource(url);
       Ownership ownership =
           Ownership.newBuilder()
               .setSourceClusterId(etcd.store.head().clusterId())

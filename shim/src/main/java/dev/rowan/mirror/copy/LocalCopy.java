@@ -16,6 +16,7 @@ import dev.rowan.store.model.MirrorRows;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.LinearizableRead;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -68,6 +69,16 @@ public final class LocalCopy {
         LinearizableRead.of(
             () -> ownership.complete(ownership()), ownership::completeExceptionally));
     return ownership;
+  }
+
+  /** Reads the ownership from the database, which may be ahead of the store. This call blocks. */
+  public @Nullable Ownership storedOwnership() {
+    try {
+      ByteString row = mirrorStore.storedRow(MirrorRows.OWNERSHIP);
+      return row == null ? null : MirrorRows.ownership(row);
+    } catch (LogException e) {
+      throw unavailable(e);
+    }
   }
 
   public long revision() {
@@ -218,7 +229,11 @@ public final class LocalCopy {
     try {
       mirrorStore.mark(mirror);
     } catch (LogException e) {
-      throw Status.UNAVAILABLE.withDescription(e.getMessage()).asRuntimeException();
+      throw unavailable(e);
     }
+  }
+
+  private static StatusRuntimeException unavailable(LogException failure) {
+    return Status.UNAVAILABLE.withDescription(failure.getMessage()).asRuntimeException();
   }
 }

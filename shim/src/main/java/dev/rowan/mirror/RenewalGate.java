@@ -1,0 +1,52 @@
+package dev.rowan.mirror;
+
+import dev.rowan.mirror.copy.LocalCopy;
+import dev.rowan.mirror.copy.MirrorTiming;
+import dev.rowan.proto.rowanpb.Ownership;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Delays the response to a relayed lease renewal until this instance knows of every takeover that
+ * preceded it, because a fenced source still accepts renewals. Thread-safe; {@link #step} runs on
+ * the thread {@code rowan-follow-renewals}.
+ *
+ * <p>Normally the instance catches up with the log, as it does for a read. After a large deletion,
+ * that can take longer than a lease's TTL, so the gate then reads the ownership from the database.
+ */
+final class RenewalGate {
+  private final LocalCopy copy;
+  private final Duration interval;
+  private final Set<CompletableFuture<Ownership>> waiting = ConcurrentHashMap.newKeySet();
+  private List<CompletableFuture<Ownership>> waitingAtLastStep = List.of();
+
+  RenewalGate(LocalCopy copy, MirrorTiming timing) {
+    this.copy = copy;
+    interval = timing.poll().dividedBy(4);
+  }
+
+  /** Returns an ownership record that includes every takeover committed before this call. */
+  CompletableFuture<Ownership> ownership() {
+    CompletableFuture<Ownership> current = copy.currentOwnership();
+    waiting.add(current);
+    return current.whenComplete((_, _) -> waiting.remove(current));
+  }
+
+  Duration step() {
+    boolean overdue = waitingAtLastStep.stream().anyMatch(renewal -> !renewal.isDone());
+    // The query proves nothing about a renewal that arrives after it has started.
+    List<CompletableFuture<Ownership>> renewals = List.copyOf(waiting);
+    waitingAtLastStep = renewals;
+    if (overdue) {
+      Ownership stored = copy.storedOwnership();
+      Ownership known = copy.ownership();
+      if (stored != null && stored.getTakeovers() == known.getTakeovers()) {
+        renewals.forEach(renewal -> renewal.complete(known));
+      }
+    }
+    return interval;
+  }
+}
