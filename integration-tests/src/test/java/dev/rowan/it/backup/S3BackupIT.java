@@ -190,6 +190,7 @@ final class S3BackupIT {
   }
 
   @Test
+  @Suite.Backup
   @Suite.Seeds
   void restoredDataIsCorrectAfterRandomKillsAndNetworkFaults() throws Exception {
     long seed = Seed.get();

@@ -41,6 +41,8 @@ abstract class LinearizabilityContract {
    */
   private static final int RUN_SECONDS_MAX = 90;
 
+  static final String SECONDS_PROPERTY = "rowan.linearizability.seconds";
+
   private static final int FINDINGS_SHOWN_MAX = 20;
 
   /**
@@ -61,7 +63,7 @@ abstract class LinearizabilityContract {
   Stream<DynamicTest> historiesAreLinearizableAndWatchersMissNoEvents() {
     long seed = Seed.get();
     SplittableRandom random = new SplittableRandom(seed);
-    int seconds = Integer.getInteger("rowan.linearizability.seconds", defaultSeconds());
+    int seconds = Integer.getInteger(SECONDS_PROPERTY, defaultSeconds());
     int runs = Math.ceilDiv(seconds, RUN_SECONDS_MAX);
     return IntStream.range(0, runs)
         .mapToObj(i ->

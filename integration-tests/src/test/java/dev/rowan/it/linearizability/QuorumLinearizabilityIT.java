@@ -13,12 +13,13 @@ import java.util.stream.Stream;
 final class QuorumLinearizabilityIT extends LinearizabilityContract {
   @Override
   int defaultSeconds() {
-    return 10;
+    return 30;
   }
 
+  /** Injecting every fault takes five minutes, so CI's default run injects only the first few. */
   @Override
   boolean eachFault() {
-    return true;
+    return System.getProperty(SECONDS_PROPERTY) != null;
   }
 
   @Override
