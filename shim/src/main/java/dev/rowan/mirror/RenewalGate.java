@@ -5,7 +5,7 @@ import dev.rowan.mirror.copy.MirrorTiming;
 import dev.rowan.proto.rowanpb.Ownership;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -20,7 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 final class RenewalGate {
   private final LocalCopy copy;
   private final Duration interval;
-  private final Set<CompletableFuture<Ownership>> waiting = ConcurrentHashMap.newKeySet();
+  private final Map<Object, CompletableFuture<Ownership>> waiting = new ConcurrentHashMap<>();
   private List<CompletableFuture<Ownership>> waitingAtLastStep = List.of();
 
   RenewalGate(LocalCopy copy, MirrorTiming timing) {
@@ -31,14 +31,15 @@ final class RenewalGate {
   /** Returns an ownership record that includes every takeover committed before this call. */
   CompletableFuture<Ownership> ownership() {
     CompletableFuture<Ownership> current = copy.currentOwnership();
-    waiting.add(current);
-    return current.whenComplete((_, _) -> waiting.remove(current));
+    Object key = new Object();
+    waiting.put(key, current);
+    return current.whenComplete((_, _) -> waiting.remove(key));
   }
 
   Duration step() {
     boolean overdue = waitingAtLastStep.stream().anyMatch(renewal -> !renewal.isDone());
     // The query proves nothing about a renewal that arrives after it has started.
-    List<CompletableFuture<Ownership>> renewals = List.copyOf(waiting);
+    List<CompletableFuture<Ownership>> renewals = List.copyOf(waiting.values());
     waitingAtLastStep = renewals;
     if (overdue) {
       Ownership stored = copy.storedOwnership();
