@@ -12,7 +12,7 @@ import java.util.List;
 
 /** Starts real etcd servers, which the tests use as the reference. */
 public final class Etcd {
-  /** The {@link Server#name} of every etcd server. */
+  /** The {@link Server#name} of a single etcd server. */
   public static final String NAME = "etcd";
 
   /**
