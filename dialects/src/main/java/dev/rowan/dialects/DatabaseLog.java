@@ -1,5 +1,7 @@
 package dev.rowan.dialects;
 
+import java.util.List;
+
 /**
  * A log that writes directly to its database, and can therefore be bulk loaded and serve a mirror.
  * A quorum's log can't, because all of its writes must go through Raft.
@@ -25,6 +27,14 @@ public interface DatabaseLog extends RevisionLog {
    * @throws LogException.Conflict if the head of the log isn't {@code base}
    */
   BulkLoad beginBulkLoadAfter(Head base) throws LogException;
+
+  /**
+   * Reads the current meta rows of one bucket, in no particular order. Unlike {@link
+   * #changesSince}, this takes the same time however far the caller lags. Any thread may call it.
+   *
+   * @throws LogException.Rewound if the log is behind {@code known}
+   */
+  List<MetaRow> metaRows(Head known, String bucket) throws LogException;
 
   /**
    * Sets or clears the marker that identifies the store as a mirror ({@link Schema#MIRROR}). Unless

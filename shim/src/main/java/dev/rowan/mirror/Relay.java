@@ -384,10 +384,10 @@ final class Relay implements AutoCloseable {
   private <R> void awaitCopy(Call<R> call, R response, Ownership sentOwnership) {
     long revision = header(response).getRevision();
     // A renewal doesn't change the mirror's data, so it must not wait for a lagging mirror to catch
-    // up.
-    boolean renewed = response instanceof LeaseKeepAliveResponse lease && lease.getTTL() > 0;
+    // up. That includes the renewal of an expired lease, which would delay the rest of its stream.
+    boolean renewal = response instanceof LeaseKeepAliveResponse;
     var _ =
-        copy.awaitRevision(sentOwnership, renewed ? 0 : revision)
+        copy.awaitRevision(sentOwnership, renewal ? 0 : revision)
             .thenCompose(_ -> copyEventlessEffects(call.command, response, sentOwnership))
             .thenApply(_ -> true)
             .exceptionallyCompose(failure ->
@@ -395,7 +395,7 @@ final class Relay implements AutoCloseable {
                     ? CompletableFuture.completedFuture(false)
                     : CompletableFuture.failedFuture(failure))
             .thenCompose(copied ->
-                (renewed ? renewals.ownership() : copy.currentOwnership())
+                (renewal ? renewals.ownership() : copy.currentOwnership())
                     .thenAccept(now -> answer(call, response, copied, sentOwnership, now)))
             .exceptionally(_ -> {
               // The source has applied the command, so the error must not imply that the command

@@ -18,10 +18,18 @@ import java.util.concurrent.ConcurrentHashMap;
  * that can take longer than a lease's TTL, so the gate then reads the ownership from the database.
  */
 final class RenewalGate {
+  /** A stream has a limited number of renewals in flight, so this delay limits its throughput. */
+  private static final Duration LAGGING_INTERVAL = Duration.ofMillis(10);
+
   private final LocalCopy copy;
   private final Duration interval;
   private final Map<Object, CompletableFuture<Ownership>> waiting = new ConcurrentHashMap<>();
   private List<CompletableFuture<Ownership>> waitingAtLastStep = List.of();
+
+  /**
+   * A read that was started when a renewal became overdue. The instance lags until it completes.
+   */
+  private CompletableFuture<?> catchUp = CompletableFuture.completedFuture(null);
 
   RenewalGate(LocalCopy copy, MirrorTiming timing) {
     this.copy = copy;
@@ -37,17 +45,23 @@ final class RenewalGate {
   }
 
   Duration step() {
-    boolean overdue = waitingAtLastStep.stream().anyMatch(renewal -> !renewal.isDone());
+    if (waitingAtLastStep.stream().anyMatch(renewal -> !renewal.isDone())) {
+      catchUp = copy.currentOwnership();
+    }
     // The query proves nothing about a renewal that arrives after it has started.
     List<CompletableFuture<Ownership>> renewals = List.copyOf(waiting.values());
-    waitingAtLastStep = renewals;
-    if (overdue) {
+    if (catchUp.isDone()) {
+      waitingAtLastStep = renewals;
+      return interval;
+    }
+    waitingAtLastStep = List.of();
+    if (!renewals.isEmpty()) {
       Ownership stored = copy.storedOwnership();
       Ownership known = copy.ownership();
       if (stored != null && stored.getTakeovers() == known.getTakeovers()) {
         renewals.forEach(renewal -> renewal.complete(known));
       }
     }
-    return interval;
+    return LAGGING_INTERVAL;
   }
 }

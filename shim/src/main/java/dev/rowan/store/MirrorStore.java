@@ -8,7 +8,6 @@ import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.MetaRows;
 import dev.rowan.dialects.RowId;
 import dev.rowan.store.model.MirrorRows;
 import dev.rowan.store.request.Caller;
@@ -63,11 +62,14 @@ public final class MirrorStore {
 
   /**
    * Reads one of the {@link MirrorRows} from the database, without waiting for this instance to
-   * catch up. This method blocks while it scans all meta rows.
+   * catch up. This method blocks.
    */
   public @Nullable ByteString storedRow(ByteString id) throws LogException {
-    MetaRow row = MetaRows.read(log).find(MirrorRows.BUCKET, id);
-    return row == null ? null : row.blob();
+    return log.metaRows(parts.state.head(), MirrorRows.BUCKET).stream()
+        .filter(row -> row.id().equals(id))
+        .findAny()
+        .map(MetaRow::blob)
+        .orElse(null);
   }
 
   /**

@@ -9,8 +9,10 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.mirror.copy.InitialCopy;
+import dev.rowan.mirror.copy.LocalCopy;
 import dev.rowan.mirror.copy.MirrorTiming;
 import dev.rowan.mirror.source.Source;
+import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
@@ -28,6 +30,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -42,12 +45,13 @@ class RenewalGateTest {
 
   @TempDir Path directory;
   private final CompletableFuture<Void> mayCatchUp = new CompletableFuture<>();
-  private final AtomicInteger scans = new AtomicInteger();
+  private final AtomicInteger queries = new AtomicInteger();
   private final Object databaseLock = new Object();
   private volatile boolean lagging;
-  private volatile boolean scansFail;
+  private volatile boolean queriesFail;
   private InProcessServer etcd;
   private DatabaseLog database;
+  private MirrorTiming timing;
   private Mirror mirror;
   private InProcessServer instance;
 
@@ -57,7 +61,7 @@ class RenewalGateTest {
     Endpoint endpoint = Endpoint.parse("", directory.resolve("mirror"));
     List<URI> urls = List.of(SimulatedTakeover.url(0));
     Host host = SmallStore.host();
-    var timing = MirrorTiming.of(host.clock(), Duration.ofSeconds(30));
+    timing = MirrorTiming.of(host.clock(), Duration.ofSeconds(30));
     try (var first =
         new InitialCopy(
             urls, etcd::connectAsSource, InProcessServer.CONFIG, new CompletableFuture<>())) {
@@ -92,6 +96,40 @@ class RenewalGateTest {
   }
 
   @Test
+  void expiredLeaseDoesNotDelayOtherRenewalsOnItsStream() throws Exception {
+    commitElsewhere(instance.store.ownership());
+    var _ = KVGrpc.newBlockingStub(etcd.client).put(SmallStore.request("uncopied", "").build());
+
+    var ttls = new CopyOnWriteArrayList<Long>();
+    var stream =
+        LeaseGrpc.newStub(instance.client)
+            .leaseKeepAlive(Replies.of(response -> ttls.add(response.getTTL()), _ -> {}));
+    stream.onNext(LeaseKeepAliveRequest.newBuilder().setID(LEASE + 1).build());
+    stream.onNext(LeaseKeepAliveRequest.newBuilder().setID(LEASE).build());
+
+    await().untilAsserted(() -> assertThat(ttls).containsExactly(0L, TTL_SECONDS));
+    assertThat(instance.store.head().revision()).isLessThan(etcd.store.head().revision());
+  }
+
+  @Test
+  void renewalsAreConfirmedPromptlyOnceLagIsDetected() throws Exception {
+    var gate = new RenewalGate(new LocalCopy(instance.store, timing), timing);
+    commitElsewhere(instance.store.ownership());
+    CompletableFuture<Ownership> first = gate.ownership();
+    Duration normal = gate.step();
+    assertThat(first).isNotDone();
+    var _ = gate.step();
+    assertThat(first).isCompleted();
+
+    CompletableFuture<Ownership> next = gate.ownership();
+    assertThat(gate.step()).isLessThan(normal);
+    assertThat(next).isCompleted();
+
+    mayCatchUp.complete(null);
+    await().until(() -> gate.step().equals(normal));
+  }
+
+  @Test
   void renewalWaitsIfAnotherInstanceHasTakenOver() throws Exception {
     commitElsewhere(
         instance.store.ownership().toBuilder()
@@ -104,7 +142,7 @@ class RenewalGateTest {
 
   @Test
   void renewalWaitsIfOwnershipCannotBeRead() throws Exception {
-    scansFail = true;
+    queriesFail = true;
     commitElsewhere(instance.store.ownership());
 
     assertRenewalWaitsUntilCaughtUp();
@@ -112,7 +150,7 @@ class RenewalGateTest {
 
   private void assertRenewalWaitsUntilCaughtUp() throws Exception {
     CompletableFuture<LeaseKeepAliveResponse> renewal = renew();
-    await().until(() -> scans.get() >= 3 || renewal.isDone());
+    await().until(() -> queries.get() >= 3 || renewal.isDone());
     assertThat(renewal).isNotDone();
 
     mayCatchUp.complete(null);
@@ -131,7 +169,7 @@ class RenewalGateTest {
   private void commitElsewhere(Ownership ownership) throws LogException {
     synchronized (databaseLock) {
       lagging = true;
-      scans.set(0);
+      queries.set(0);
       MirrorTest.append(database, MirrorRows.row(ownership));
     }
   }
@@ -142,9 +180,9 @@ class RenewalGateTest {
       Faults.delay((Duration) arguments[0]);
       return SharedLog.NO_NOTIFICATION;
     }
-    if (name.equals("scan")) {
-      scans.incrementAndGet();
-      if (scansFail) {
+    if (name.equals("metaRows")) {
+      queries.incrementAndGet();
+      if (queriesFail) {
         throw new LogException.Unavailable("reading", new IOException());
       }
     }

@@ -13,6 +13,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogMaintenance.LogSize;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.LogScans.ScanVisitor;
+import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.SharedLog;
 import java.io.IOException;
 import java.time.Duration;
@@ -82,6 +83,11 @@ final class PagedLog implements SharedLog, DatabaseLog {
   @Override
   public @Nullable List<@Nullable LogRow> rows(long[] ids, long bytesMax) throws LogException {
     return log.rows(ids, bytesMax);
+  }
+
+  @Override
+  public List<MetaRow> metaRows(Head known, String bucket) throws LogException {
+    return log.metaRows(known, bucket);
   }
 
   @Override

@@ -471,6 +471,11 @@ final class SimulatedDatabase {
     }
 
     @Override
+    public List<MetaRow> metaRows(Head known, String bucket) throws LogException {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
     public List<@Nullable BareRow> bareRows(long[] ids) throws LogException {
       throw new LogException.Unavailable("not simulated", new IOException());
     }

@@ -500,6 +500,13 @@ public abstract class ServerLog implements FailoverLog {
   }
 
   @Override
+  public final List<MetaRow> metaRows(Head known, String bucket) throws LogException {
+    HeadCheck check = headCheck();
+    return connections.call(
+        "reading", connection -> reads.metaRows(connection, known, bucket, check));
+  }
+
+  @Override
   public final List<@Nullable BareRow> bareRows(long[] ids) throws LogException {
     ServerConnections.Call<List<@Nullable BareRow>> read =
         connection -> new LogReads(connection, database.sql()).bareRows(ids);

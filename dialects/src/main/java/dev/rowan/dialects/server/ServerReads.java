@@ -173,6 +173,17 @@ public abstract class ServerReads {
     return new Inspected(primary, snapshot.head(), rows);
   }
 
+  final List<MetaRow> metaRows(Connection connection, Head known, String bucket, HeadCheck check)
+      throws SQLException, LogException {
+    beginSnapshot(connection);
+    Head head = head(connection).head();
+    check.accept(head);
+    ChangesPage.checkOrder(known, head);
+    List<MetaRow> rows = StoreSummary.meta(connection, database.sql(), List.of(bucket));
+    endSnapshot(connection);
+    return rows;
+  }
+
   final Head load(Connection connection, LoadVisitor visitor) throws SQLException, LogException {
     beginSnapshot(connection);
     Snapshot snapshot = head(connection);

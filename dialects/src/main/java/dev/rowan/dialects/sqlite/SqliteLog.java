@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.BulkLoad;
+import dev.rowan.dialects.ChangesPage;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
@@ -186,6 +187,13 @@ public final class SqliteLog implements RewindableLog {
   public @Nullable List<@Nullable LogRow> rows(long[] ids, long bytesMax) throws LogException {
     checkOpen();
     return readers.read(reader -> reader.rows(ids, bytesMax)).list();
+  }
+
+  @Override
+  public List<MetaRow> metaRows(Head known, String bucket) throws LogException {
+    ChangesPage.checkOrder(known, head());
+    return readers.read(
+        reader -> StoreSummary.meta(reader.connection(), Sql.sqlite(), List.of(bucket)));
   }
 
   @Override

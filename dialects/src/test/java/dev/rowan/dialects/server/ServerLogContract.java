@@ -17,6 +17,7 @@ import dev.rowan.dialects.LoadedLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.MetaRowsContract;
 import dev.rowan.dialects.RepeatingTask;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RevisionLogContract;
@@ -44,7 +45,7 @@ import org.slf4j.LoggerFactory;
 
 /** The contract for a log on a database server, to which several instances append. */
 public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
-    implements BulkLoadContract, ServerHistoryContract {
+    implements BulkLoadContract, MetaRowsContract, ServerHistoryContract {
   private static final Logger LOG = LoggerFactory.getLogger(ServerLogContract.class);
 
   protected final String database;

@@ -11,6 +11,7 @@ import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LoadedLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.MetaRowsContract;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RevisionLogContract;
 import dev.rowan.dialects.ScannedLog;
@@ -34,7 +35,8 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements BulkLoadContract {
+final class SqliteLogTest extends RevisionLogContract<DatabaseLog>
+    implements BulkLoadContract, MetaRowsContract {
   @TempDir Path directory;
 
   @Override
