@@ -1,7 +1,7 @@
 package dev.rowan.server;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
 import dev.rowan.harness.Seed;
 import dev.rowan.harness.Suite;
@@ -44,7 +44,12 @@ class FloodSimulationTest {
       LongStream.range(first, first + SCENARIOS)
           .forEach(seed -> threads.execute(() -> run(seed, failures)));
     }
-    assertThat(failures).isEmpty();
+    assertAll(
+        failures.stream()
+            .map(failure ->
+                () -> {
+                  throw failure;
+                }));
   }
 
   private void run(long seed, Queue<AssertionError> failures) {
@@ -57,6 +62,14 @@ class FloodSimulationTest {
       }
     } catch (Exception e) {
       failures.add(new AssertionError(repeat, e));
+    }
+  }
+
+  /** With this seed, the pods are as large as each of the resources that the cleanup rewrites. */
+  @Test
+  void cleanupOfManyResourcesDoesNotGetSmallNamespaceRefused() throws Exception {
+    try (var history = new SimulatedFloods(544143399, directory, "fair")) {
+      history.run();
     }
   }
 

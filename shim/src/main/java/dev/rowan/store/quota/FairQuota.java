@@ -65,6 +65,9 @@ public final class FairQuota {
    */
   private static final int CLEANUP_FACTOR = 3;
 
+  /** An urgent compaction must free more than {@code quota / COMPACTION_GAIN_DIVISOR} bytes. */
+  private static final int COMPACTION_GAIN_DIVISOR = 64;
+
   private final long quotaBytes;
   private final Map<KeyOwner, Long> limits = new LinkedHashMap<>();
   private final KeyIndex index;
@@ -338,7 +341,8 @@ public final class FairQuota {
       boolean compactable =
           blame instanceof QuotaRefusals.Offence blamed && blamed.inOldRevisions();
       if (!compactable || !isChurn(before)) {
-        throw refusals.refuse(blame, compacts && compactable);
+        throw refusals.refuse(
+            blame, (compacts && compactable) || mayBeBystander(blame, usedBytes, batch.view()));
       }
     }
     Allowance allowance = Allowance.of(exemption, blame, offence);
@@ -353,6 +357,18 @@ public final class FairQuota {
               : new QuotaRefusals.Full(),
           expectsRoom || exemption != Exemption.NONE);
     }
+  }
+
+  /**
+   * Returns whether an offender holds less than an urgent compaction is about to free. It may be
+   * blamed only because other key owners' old revisions crowd the store, so its write should be
+   * checked again after the compaction.
+   */
+  private boolean mayBeBystander(QuotaRefusals.Reason blame, long usedBytes, KeyIndexView view) {
+    return blame instanceof QuotaRefusals.Offence offence
+        && offence.bytes() < quotaBytes / COMPACTION_GAIN_DIVISOR
+        && usedBytes >= QuotaLevel.URGENT.of(quotaBytes)
+        && expectsRoom(view);
   }
 
   /**
@@ -389,7 +405,7 @@ public final class FairQuota {
    * any thread.
    */
   boolean canMakeRoom(KeyIndexView view) {
-    return view.bytes().reclaimable() > quotaBytes / 64;
+    return view.bytes().reclaimable() > quotaBytes / COMPACTION_GAIN_DIVISOR;
   }
 
   private boolean expectsRoom(KeyIndexView view) {
