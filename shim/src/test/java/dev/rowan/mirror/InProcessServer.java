@@ -26,9 +26,16 @@ import dev.rowan.store.host.Host;
 import dev.rowan.store.model.FailoverConfig;
 import dev.rowan.store.request.Credentials;
 import io.grpc.BindableService;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors.CheckedForwardingClientCall;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Server;
+import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
@@ -108,7 +115,31 @@ final class InProcessServer implements AutoCloseable {
   }
 
   ManagedChannel connect(ClientInterceptor... interceptors) {
-    return InProcessChannelBuilder.forName(name).intercept(interceptors).build();
+    return InProcessChannelBuilder.forName(name)
+        .intercept(new ShutdownRace())
+        .intercept(interceptors)
+        .build();
+  }
+
+  /**
+   * Fails a call with UNAVAILABLE if it starts while its transport terminates, as a network
+   * transport does. The in-process transport throws instead, because it has released its executors.
+   */
+  private static final class ShutdownRace implements ClientInterceptor {
+    @Override
+    public <Q, R> ClientCall<Q, R> interceptCall(
+        MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+      return new CheckedForwardingClientCall<>(next.newCall(method, options)) {
+        @Override
+        protected void checkedStart(Listener<R> listener, Metadata headers) {
+          try {
+            delegate().start(listener, headers);
+          } catch (NullPointerException e) {
+            throw Status.UNAVAILABLE.withCause(e).asRuntimeException();
+          }
+        }
+      };
+    }
   }
 
   /** Connects as a mirror connects to its source. Any URL leads to this store. */
