@@ -24,7 +24,13 @@ final class Runbooks extends AppenderBase<ILoggingEvent> implements AutoCloseabl
   private final Map<Long, Report> reports = new ConcurrentHashMap<>();
 
   /** The state that a leaderless member has logged. */
-  record Report(long memberId, LogPosition last, Set<Long> otherVoters) {
+  record Report(long memberId, LogPosition last, Set<Long> otherVoters, Set<Long> oldVoters) {
+    /** Returns whether an unfinished change needs the vote of an old voter that isn't running. */
+    boolean lacksOldMajority(Set<Long> running) {
+      return !oldVoters.isEmpty()
+          && Sets.intersection(oldVoters, running).size() <= oldVoters.size() / 2;
+    }
+
     boolean agreesWith(Set<Long> voters) {
       return otherVoters.equals(Sets.difference(voters, Set.of(memberId)));
     }
@@ -44,14 +50,17 @@ final class Runbooks extends AppenderBase<ILoggingEvent> implements AutoCloseabl
       var last =
           new LogPosition(
               Long.parseLong(values.get("lastTerm")), Long.parseLong(values.get("lastIndex")));
-      Set<Long> voters =
-          Pattern.compile("\\w+")
-              .matcher(values.get("otherVoters"))
-              .results()
-              .map(each -> Long.parseUnsignedLong(each.group(), 16))
-              .collect(Collectors.toSet());
-      reports.put(id, new Report(id, last, voters));
+      reports.put(
+          id, new Report(id, last, ids(values.get("otherVoters")), ids(values.get("oldVoters"))));
     }
+  }
+
+  private static Set<Long> ids(String list) {
+    return Pattern.compile("\\w+")
+        .matcher(list)
+        .results()
+        .map(each -> Long.parseUnsignedLong(each.group(), 16))
+        .collect(Collectors.toSet());
   }
 
   /** Returns the member's latest report, or null if it hasn't logged one. */

@@ -641,6 +641,10 @@ final class SimulatedQuorum {
     if (reports.isEmpty() || reports.contains(null)) {
       return false;
     }
+    Set<Long> running = reports.stream().map(Runbooks.Report::memberId).collect(Collectors.toSet());
+    if (reports.stream().anyMatch(report -> report.lacksOldMajority(running))) {
+      return true;
+    }
     return Stream.of(members, tentativeMembers)
         .map(SimulatedQuorum::voters)
         .anyMatch(listed -> reports.stream().anyMatch(report -> !report.agreesWith(listed)));

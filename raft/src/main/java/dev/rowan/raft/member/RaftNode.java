@@ -396,6 +396,8 @@ final class RaftNode implements RaftMember, Ratis.Events {
             .addKeyValue(
                 "otherVoters",
                 leadership.members().otherVoters(self).stream().map(Peers::id).toList())
+            .addKeyValue(
+                "oldVoters", leadership.members().oldVoters().stream().map(Peers::id).toList())
             .addKeyValue("lostVotes", votes.takeRefusals())
             .log(
                 "this member has no leader. Start the members that are down. If a majority is"

@@ -61,6 +61,11 @@ public record Members(long index, List<Peer> peers, List<Peer> before, int prior
     return ids(peer -> peer.id() != self && peer.role() == Peer.Role.VOTER);
   }
 
+  /** Returns the ids of the old set's voters. The list is empty unless a change is in progress. */
+  public List<Long> oldVoters() {
+    return before.stream().filter(peer -> peer.role() == Peer.Role.VOTER).map(Peer::id).toList();
+  }
+
   public boolean member(long id) {
     return !ids(peer -> peer.id() == id).isEmpty();
   }
