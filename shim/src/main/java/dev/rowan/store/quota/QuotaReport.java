@@ -33,6 +33,12 @@ public final class QuotaReport {
 
   private static final int SAMPLES_MAX = 22;
 
+  /**
+   * A row takes up to three times its size in the database. Any further overhead, such as empty
+   * tables or deleted rows that await a vacuum, doesn't grow with new writes.
+   */
+  private static final double COMPRESSION_MIN = 1.0 / 3;
+
   private final long quotaBytes;
   private final @Nullable FairQuota fair;
   private final BooleanSupplier enforced;
@@ -118,7 +124,7 @@ public final class QuotaReport {
     ToLongFunction<KeyOwner> growth =
         owner ->
             now.bytes(owner)
-                - earlier.stream().mapToLong(each -> each.usage.bytes(owner)).max().orElse(0);
+                - earlier.stream().mapToLong(each -> each.usage.bytesAtMost(owner)).max().orElse(0);
     KeyOwner fastest = fastest(now, growth);
     if (growth.applyAsLong(fastest) <= 0) {
       return;
@@ -127,8 +133,8 @@ public final class QuotaReport {
     double rate = growth.applyAsLong(fastest) / seconds;
     state.setFastest(fastest.message(now.bytes(fastest))).setBytesPerSecond(rate);
     if (quotaBytes >= 0) {
-      double roomBytes =
-          (quotaBytes - now.usedBytes()) * now.compressionSince(earlier.getLast().usage);
+      double compression = Math.max(COMPRESSION_MIN, now.compressionSince(earlier.getLast().usage));
+      double roomBytes = (quotaBytes - now.usedBytes()) * compression;
       state.setSecondsLeft(Math.max(1, roomBytes / rate));
     }
   }

@@ -25,7 +25,7 @@ record Usage(Map<KeyOwner, Long> owners, long usedBytes) {
 
   static Usage of(KeyIndexView view, long usedBytes) {
     long total = view.bytes().kept();
-    long step = Math.max(1, Math.ceilDiv(total, PROBES));
+    long step = step(total);
     Map<KeyOwner, Long> owners = new HashMap<>(Map.of(KeyOwner.STORE, total));
     for (long offset = 0; offset < total; offset += step) {
       ByteString key = UnsafeByteOperations.unsafeWrap(view.entryAtByte(offset).key());
@@ -39,9 +39,18 @@ record Usage(Map<KeyOwner, Long> owners, long usedBytes) {
     return new Usage(Map.copyOf(owners), usedBytes);
   }
 
+  private static long step(long totalBytes) {
+    return Math.max(1, Math.ceilDiv(totalBytes, PROBES));
+  }
+
   /** Returns an owner's size in bytes, or 0 if the owner is too small to be tracked. */
   long bytes(KeyOwner owner) {
     return owners.getOrDefault(owner, 0L);
+  }
+
+  /** Returns an owner's size in bytes, or an upper bound if it is too small to be tracked. */
+  long bytesAtMost(KeyOwner owner) {
+    return owners.getOrDefault(owner, step(bytes(KeyOwner.STORE)) - 1);
   }
 
   /** Returns the enclosing owner, or null if the given owner is a resource or the whole store. */

@@ -6,6 +6,7 @@ import dev.rowan.dialects.RowId;
 import dev.rowan.proto.rowanpb.QuotaState;
 import dev.rowan.store.index.KeyIndex;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.assertj.core.data.Percentage;
@@ -17,9 +18,15 @@ final class QuotaReportTest {
   private final KeyIndex index = new KeyIndex();
   private long revision = 1;
   private long nanos;
+  private long overheadBytes;
   private final QuotaReport report =
       new QuotaReport(
-          1_000 * MB, null, () -> true, index, () -> index.view().bytes().kept(), () -> nanos);
+          1_000 * MB,
+          null,
+          () -> true,
+          index,
+          () -> index.view().bytes().kept() + overheadBytes,
+          () -> nanos);
 
   private void put(String key, int valueBytes) {
     index.put(key.getBytes(StandardCharsets.UTF_8), RowId.first(++revision), 0, valueBytes);
@@ -48,6 +55,29 @@ final class QuotaReportTest {
     run(38, _ -> {});
 
     assertThat(report.state().hasFastest()).isFalse();
+  }
+
+  @Test
+  void smallPutIntoLargeEmptyTablesIsNotForecastToFillTheStore() {
+    overheadBytes = 30 * MB;
+    put("/registry/pods/default/web", 100);
+    nanos += QuotaReport.PERIOD.toNanos();
+
+    assertThat(report.state().getSecondsLeft())
+        .isGreaterThan((double) Duration.ofDays(365).toSeconds());
+  }
+
+  @Test
+  void ownerThatBecomesLargeEnoughToTrackIsNotChargedItsWholeSize() {
+    put("/registry/pods/default/web", 255 * 3 * MB);
+    put("/registry/secrets/shop/old", 3 * MB - 1_000);
+    report.sample();
+    nanos += QuotaReport.PERIOD.toNanos();
+    report.sample();
+
+    put("/registry/secrets/shop/new", 3_000);
+
+    assertThat(report.state().getBytesPerSecond()).isBetween(1.0, 110.0);
   }
 
   @Test
