@@ -3,6 +3,7 @@ package dev.rowan.cli;
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.base.etcd.HostPort;
+import dev.rowan.net.grpc.UnixSockets;
 import dev.rowan.server.config.Arguments;
 import dev.rowan.server.config.FlagValue;
 import dev.rowan.server.config.UsageException;
@@ -75,6 +76,9 @@ final class RemoteOptions {
 
   /** Parses a server's URL. As in etcdctl, the scheme may be omitted. */
   private static URI url(String text, boolean secure) throws UsageException {
+    if (UnixSockets.isUrl(text)) {
+      return URI.create(text);
+    }
     String whole = text.contains("://") ? text : (secure ? "https://" : "http://") + text;
     try {
       URI url = new URI(whole);
@@ -87,8 +91,8 @@ final class RemoteOptions {
       // A malformed URL is rejected below, just like a URL with a path.
     }
     throw new UsageException(
-        "--endpoints must have the form http://127.0.0.1:2379. To read a database, use "
-            + "--endpoint");
+        "--endpoints must have the form http://127.0.0.1:2379 or unix:///path. To read a database,"
+            + " use --endpoint");
   }
 
   /**

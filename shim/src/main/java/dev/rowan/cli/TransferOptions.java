@@ -8,6 +8,7 @@ import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.base.etcd.HostPort;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.dialects.endpoint.KineEndpoint;
+import dev.rowan.net.grpc.UnixSockets;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.server.config.Arguments;
 import dev.rowan.server.config.BackupOptions;
@@ -118,7 +119,8 @@ final class TransferOptions {
           "import needs --from: the URL of an etcd server, kine:ENDPOINT, or the path of "
               + "a snapshot or of etcd's data directory");
     }
-    boolean live = from.startsWith("http://") || from.startsWith("https://");
+    boolean live =
+        from.startsWith("http://") || from.startsWith("https://") || UnixSockets.isUrl(from);
     checkFlags(given, live, from.startsWith(KINE));
     Flags store = Flags.readSubset(STORE, given, env);
     Endpoint to = Options.endpoint(store);
@@ -232,7 +234,7 @@ final class TransferOptions {
     if (CommandFlag.CERT.isIn(given) != CommandFlag.KEY.isIn(given)) {
       throw new UsageException("--cert and --key must be used together");
     }
-    URI uri = url(from);
+    URI uri = UnixSockets.isUrl(from) ? URI.create(from) : url(from);
     if (uri.getScheme().equals("http")
         && (CommandFlag.CACERT.isIn(given) || CommandFlag.CERT.isIn(given))) {
       throw new UsageException("--cacert and --cert need an https:// URL in --from");

@@ -4,6 +4,7 @@ import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.HostPort;
 import dev.rowan.net.grpc.HostChannels;
+import dev.rowan.net.grpc.UnixSockets;
 import dev.rowan.net.tls.AllowedCertificates;
 import dev.rowan.pem.PemFiles;
 import dev.rowan.proto.etcdserverpb.AuthGrpc;
@@ -93,8 +94,12 @@ public final class LiveEtcd implements AutoCloseable {
 
   /** Like {@link #connect(LiveSource)}, with a deadline for the login. */
   public static LiveEtcd connect(LiveSource source, Deadline deadline) throws CommandException {
+    var builder =
+        source.isUnixSocket()
+            ? UnixSockets.channelTo(source.endpoint(), credentials(source))
+            : HostChannels.to(new HostPort(source.host(), source.port()), credentials(source));
     ManagedChannel connection =
-        HostChannels.to(new HostPort(source.host(), source.port()), credentials(source))
+        builder
             .maxInboundMessageSize(Integer.MAX_VALUE)
             .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
             .build();
@@ -130,7 +135,7 @@ public final class LiveEtcd implements AutoCloseable {
   }
 
   private static ChannelCredentials credentials(LiveSource source) throws CommandException {
-    if (source.endpoint().getScheme().equals("http")) {
+    if (!source.usesTls()) {
       return InsecureChannelCredentials.create();
     }
     try {
@@ -151,10 +156,14 @@ public final class LiveEtcd implements AutoCloseable {
    * Returns the stage that a Rowan server has reached in its startup, such as "waiting for the
    * database". A starting server responds only over HTTP.
    *
-   * @return null if the server has started, or doesn't respond
+   * @return null if the server has started, doesn't respond, or is on a Unix socket, which Java's
+   *     HTTP client doesn't support
    */
   public static @Nullable String startupStage(LiveSource source, Duration timeout)
       throws CommandException {
+    if (source.isUnixSocket()) {
+      return null;
+    }
     try {
       String page =
           source.endpoint().getScheme()

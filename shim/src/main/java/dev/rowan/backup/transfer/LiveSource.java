@@ -2,6 +2,7 @@ package dev.rowan.backup.transfer;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.HostPort;
+import dev.rowan.net.grpc.UnixSockets;
 import java.net.URI;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -9,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The address of a running etcd server, and the credentials for it.
  *
- * @param endpoint {@code http://host:port} or {@code https://host:port}
+ * @param endpoint {@code http://host:port}, {@code https://host:port} or the URL of a Unix socket
  * @param caCert the CA certificates to trust, or null to use Java's default trust store
  * @param cert the client certificate, which requires {@code key}; null for none
  * @param user the credentials as {@code name:password}; null for none
@@ -24,8 +25,21 @@ public record LiveSource(
     ByteString prefix) {
   private static final int DEFAULT_PORT = 2379;
 
+  public boolean isUnixSocket() {
+    return UnixSockets.isUrl(endpoint.toString());
+  }
+
+  /** As in etcdctl, a {@code unix://} URL uses TLS if a certificate is specified. */
+  boolean usesTls() {
+    return switch (endpoint.getScheme()) {
+      case "http" -> false;
+      case "unix" -> caCert != null || cert != null;
+      default -> true;
+    };
+  }
+
   String host() {
-    return HostPort.of(endpoint).host();
+    return isUnixSocket() ? UnixSockets.serverName(endpoint) : HostPort.of(endpoint).host();
   }
 
   int port() {

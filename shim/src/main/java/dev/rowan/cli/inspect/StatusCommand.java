@@ -8,6 +8,7 @@ import dev.rowan.backup.transfer.LiveEtcd;
 import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.mirror.source.MirrorConfig;
+import dev.rowan.net.grpc.UnixSockets;
 import dev.rowan.proto.rowanpb.DiagnosticsGrpc;
 import dev.rowan.proto.rowanpb.MemberStatus;
 import dev.rowan.proto.rowanpb.Problem;
@@ -74,7 +75,7 @@ public final class StatusCommand {
     for (MemberStatus member : first.getMembersList()) {
       if (!hasResponded(member.getId())) {
         member.getClientUrlsList().stream()
-            .filter(MirrorConfig::isUrl)
+            .filter(url -> MirrorConfig.isUrl(url) || UnixSockets.isUrl(url))
             .map(URI::create)
             // Use only URLs with the scheme that the user chose, so that a password meant for TLS
             // is never sent in plain text.
@@ -153,14 +154,16 @@ public final class StatusCommand {
                     .status(ServerStatusRequest.getDefaultInstance())));
       }
     } catch (StatusRuntimeException e) {
-      fail("Cannot get the status of " + server + ": " + LiveEtcd.describe(e) + ".", nextStep(e));
+      fail(
+          "Cannot get the status of " + server + ": " + LiveEtcd.describe(e) + ".",
+          nextStep(server, e));
     } catch (CommandException e) {
-      fail("Cannot get the status: " + e.getMessage() + ".", nextStep(e));
+      fail("Cannot get the status: " + e.getMessage() + ".", nextStep(server, e));
     }
     return Optional.empty();
   }
 
-  private static String nextStep(Exception failure) {
+  private static String nextStep(LiveSource server, Exception failure) {
     List<Throwable> causes = Throwables.getCausalChain(failure);
     Status status = Status.fromThrowable(failure);
     String text = String.valueOf(status.getDescription());
@@ -185,6 +188,11 @@ public final class StatusCommand {
     }
     if (text.equals(EtcdError.TIMED_OUT.text()) || text.equals(EtcdError.NO_LEADER.text())) {
       return "A login needs the database or a majority of the members, so check those first.";
+    }
+    if (server.isUnixSocket()) {
+      return status.getCode() == Status.Code.DEADLINE_EXCEEDED
+          ? "The server is still starting, or is stalled. See its log."
+          : "Check that the server is running, and whether it needs TLS. Run this command as root or as the server's user.";
     }
     if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
       return "Check that the server is running and isn't stalled. On a slow network, raise --command-timeout.";

@@ -39,6 +39,18 @@ public record EventLoops(
     implements AutoCloseable {
   private static final int CLOSE_TIMEOUT_SECONDS = 2;
 
+  /**
+   * The event loop for a command's connections to Unix sockets, created on first use. gRPC's own
+   * event loops support them only with epoll.
+   */
+  static final class UnixClients {
+    static final EventLoopGroup GROUP =
+        new MultiThreadIoEventLoopGroup(
+            1, new DefaultThreadFactory("unix-client", true), NioIoHandler.newFactory());
+
+    private UnixClients() {}
+  }
+
   /** Creates event loops. Each thread starts with its first connection. */
   public static EventLoops open() {
     return open(false);

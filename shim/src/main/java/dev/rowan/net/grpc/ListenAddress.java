@@ -15,7 +15,6 @@ import java.util.Map;
 
 /**
  * An address to listen on, with its URLs. As in etcd, TLS and plaintext URLs may share an address.
- * The path of a unix URL is everything after the two slashes, and may be relative.
  */
 record ListenAddress(SocketAddress address, List<URI> urls) {
   ListenAddress {
@@ -31,7 +30,8 @@ record ListenAddress(SocketAddress address, List<URI> urls) {
     Map<SocketAddress, List<URI>> addresses = new LinkedHashMap<>();
     List<ListenAddress> found = new ArrayList<>();
     for (URI url : urls) {
-      SocketAddress address = isUnix(url) ? new DomainSocketAddress(path(url)) : inet(url);
+      SocketAddress address =
+          isUnix(url) ? new DomainSocketAddress(UnixSockets.path(url)) : inet(url);
       if (!isUnix(url) && HostPort.of(url).port() == 0) {
         // Port 0 requests any free port, so these URLs never share an address.
         found.add(new ListenAddress(address, List.of(url)));
@@ -51,11 +51,6 @@ record ListenAddress(SocketAddress address, List<URI> urls) {
       throw new StartException("cannot listen on " + url + ": unknown host");
     }
     return address;
-  }
-
-  private static String path(URI url) {
-    String authority = url.getRawAuthority();
-    return (authority == null ? "" : authority) + url.getPath();
   }
 
   private static boolean isUnix(URI url) {
