@@ -39,6 +39,9 @@ final class FaultyLink {
    */
   volatile CountDownLatch renewalsAwaited = new CountDownLatch(0);
 
+  /** Runs before each call that {@code rowan switch} makes to the source. */
+  volatile Runnable beforeSwitchStep = () -> {};
+
   FaultyLink(Faults faults, Runnable crash, Runnable stall, SimulatedTakeover simulation) {
     this.faults = faults;
     this.crash = crash;
@@ -74,6 +77,9 @@ final class FaultyLink {
   private <Q, R> ClientCall<Q, R> call(
       URI member, MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
     boolean isSwitchStep = Thread.currentThread().getName().equals("rowan-switch");
+    if (isSwitchStep) {
+      beforeSwitchStep.run();
+    }
     Faults.Kind fault = isSwitchStep ? faults.step() : Faults.Kind.NONE;
     if (fault == Faults.Kind.STALL) {
       stall.run();

@@ -491,6 +491,7 @@ final class SimulatedTakeover implements AutoCloseable {
     instance.faults.plan(Faults.Kind.NONE, 0);
     rivalOwns = false;
     rivalsAlarm(AlarmAction.DEACTIVATE);
+    promises.check();
     assertThat(switched || !faultFree).as("a switch without faults").isTrue();
     assertThat(!switched || MirrorRows.owns(ownership)).as("a reported switch").isTrue();
   }

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.harness.Seed;
 import dev.rowan.harness.Suite;
+import dev.rowan.proto.rowanpb.Ownership.Phase;
+import dev.rowan.proto.rowanpb.SwitchRequest.Action;
+import dev.rowan.proto.rowanpb.TakeoverGrpc;
 import java.nio.file.Path;
 import java.util.Queue;
 import java.util.Set;
@@ -13,10 +16,13 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Runs seeded simulations of writes, leases, compactions, dropped connections, switches, rollbacks
@@ -61,6 +67,42 @@ class TakeoverSimulationTest {
           .contains("compaction", "direct compaction", "force")
           .contains("new copy", "replaced member", "many renewals", "mistaken force")
           .contains("disarmed fence", "lock holders");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"SWITCH, OWN", "FOLLOW, FOLLOWING"})
+  void actionSucceedsAndKeepsMembersThatJoinTheSourceMeanwhile(Action action, Phase phase)
+      throws Exception {
+    try (var simulation =
+        new SimulatedTakeover(Seed.get(), directory, ConcurrentHashMap.newKeySet())) {
+      SimulatedInstance instance = simulation.instances().getFirst();
+      instance.link.beforeSwitchStep = () -> addMemberWhileFollowing(simulation);
+      var request = SimulatedTakeover.request(action);
+      if (action == Action.FOLLOW) {
+        request.addUrls(SimulatedTakeover.url(0, 1).toString());
+      }
+
+      TakeoverGrpc.newBlockingStub(instance.served.client)
+          .switch_(request.build())
+          .forEachRemaining(_ -> {});
+
+      assertThat(simulation.ownership().getPhase()).isEqualTo(phase);
+      assertThat(simulation.ownership().getUrlsList()).isEqualTo(request.getUrlsList());
+      assertThat(simulation.ownership().getMembersList())
+          .hasSizeGreaterThan(3)
+          .hasSameSizeAs(simulation.source().members);
+      simulation.promises.check();
+    }
+  }
+
+  private static void addMemberWhileFollowing(SimulatedTakeover simulation) {
+    if (simulation.ownership().getPhase() == Phase.FOLLOWING) {
+      int count = simulation.source().members.size() + 1;
+      simulation.source().members =
+          IntStream.range(0, count).mapToObj(member -> SimulatedTakeover.url(0, member)).toList();
+      simulation.clock.advance(simulation.timing.compare());
+      simulation.await("the new member", () -> simulation.ownership().getMembersCount() == count);
     }
   }
 

@@ -115,8 +115,7 @@ public final class Switch {
           check(ownership, observe, report);
           boolean switches =
               request.getAction() == SwitchRequest.Action.SWITCH && !cancelled.getAsBoolean();
-          report.accept(
-              switches ? takeOver(withCurrentMembers(ownership)) : "ready for rowan switch");
+          report.accept(switches ? takeOver(ownership) : "ready for rowan switch");
         }
       }
     }
@@ -143,14 +142,26 @@ public final class Switch {
   }
 
   /**
-   * Returns the ownership with the source's current member list. Otherwise the switch would fail if
-   * a member was replaced during the preliminary checks.
+   * Replaces the ownership that an action has checked. The mirror may have recorded new members of
+   * the source in the meantime, which are kept. Any other change fails with OWNER_CHANGED.
    */
-  private Ownership withCurrentMembers(Ownership checked) {
-    return checked.toBuilder()
-        .clearMembers()
-        .addAllMembers(copy.ownership().getMembersList())
-        .build();
+  private Ownership move(Ownership from, Ownership to) throws InterruptedException {
+    try {
+      return copy.run(new Command.MoveOwnership(from, to, null));
+    } catch (EtcdException e) {
+      if (e.error() != EtcdError.OWNER_CHANGED) {
+        throw e;
+      }
+      Ownership now = BlockingCalls.await(copy.currentOwnership());
+      if (!now.equals(withMembersOf(now, from))) {
+        throw e;
+      }
+      return move(now, withMembersOf(now, to));
+    }
+  }
+
+  private static Ownership withMembersOf(Ownership current, Ownership ownership) {
+    return ownership.toBuilder().clearMembers().addAllMembers(current.getMembersList()).build();
   }
 
   private void check(Ownership ownership, Duration observe, Consumer<String> report)
@@ -232,10 +243,9 @@ public final class Switch {
     long started = timing.clock().nanoTime();
     Ownership own;
     try {
-      var _ = copy.run(new Command.MoveOwnership(following, switching, null));
-      own = copy.run(fence(switching, member));
+      own = copy.run(fence(move(following, switching), member));
     } catch (CommandException | StatusRuntimeException | SourceLostException e) {
-      own = resolveOutcome(switching, e);
+      own = resolveOutcome(withMembersOf(copy.ownership(), switching), e);
     }
     long millis = timing.clock().since(started).toMillis();
     log.atInfo()
@@ -398,7 +408,7 @@ public final class Switch {
             .addAllAbandoned(abandonedWithFence(ownership))
             .build();
     copy.mark(true);
-    var _ = copy.run(new Command.MoveOwnership(ownership, following, null));
+    var _ = move(ownership, following);
     report.accept("Rowan follows %s, which owns the store".formatted(String.join(",", urls)));
   }
 
