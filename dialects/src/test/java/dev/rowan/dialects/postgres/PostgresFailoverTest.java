@@ -82,10 +82,13 @@ final class PostgresFailoverTest {
     try (Connection holder = Server.connect(database);
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       holder.createStatement().execute("BEGIN READ WRITE; LOCK TABLE log");
-      for (int i = 0; i < 5; i++) {
+      // Start one read at a time. HikariCP can open too few connections for simultaneous callers,
+      // one of which then waits until a connection is returned.
+      for (int i = 1; i <= 5; i++) {
+        int started = i;
         var _ = threads.submit(() -> log.rows(new long[] {1}));
+        await().until(() -> Server.number("postgres", waiting) == started);
       }
-      await().until(() -> Server.number("postgres", waiting) == 5);
       holder.createStatement().execute("ROLLBACK");
     }
     assertThat(Server.sessions(database)).isGreaterThanOrEqualTo(5);
