@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -103,7 +102,7 @@ final class ConfigFile {
   private static Map<?, ?> mapping(FlagValue file) throws UsageException {
     Object root;
     try {
-      String yaml = TextFile.decode(Files.readAllBytes(Path.of(file.text())));
+      String yaml = TextFile.decode(Files.readAllBytes(file.path()));
       root = new Load(SETTINGS).loadFromString(yaml);
     } catch (NoSuchFileException e) {
       throw file.error(": no such file: " + file.text());

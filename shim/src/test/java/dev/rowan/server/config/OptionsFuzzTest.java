@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 
 /**
  * Fuzzes option parsing. Each input is parsed both as a configuration file and as a command line
@@ -29,6 +30,11 @@ class OptionsFuzzTest extends FuzzContract {
   @AfterEach
   void delete() throws IOException {
     Files.delete(file);
+  }
+
+  @Test
+  void invalidConfigFilePathIsRejected() {
+    assertThat(rejection(List.of("--config-file=a\0b"))).contains("--config-file", "is not a path");
   }
 
   @Override
