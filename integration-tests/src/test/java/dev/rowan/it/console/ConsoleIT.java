@@ -151,6 +151,23 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
+  void storePageShowsRolesOfMembersAndWhichOneIsDown() {
+    List<Server> members = Embedded.quorum(3, "--enable-console");
+    try (Client client = members.getFirst().client()) {
+      members.getLast().close();
+      // The stopped member may have been the leader. A write succeeds once there is a new one.
+      await().ignoreExceptions().untilAsserted(() -> new SampleObjects(client).put("/key", ""));
+
+      open(members.getFirst(), "");
+
+      awaitText("#servers", "Members", "m0, ", "m1, ", ", leader", ", follower", "m2, unreachable");
+      awaitText("#problems", "m2");
+    } finally {
+      members.forEach(Server::close);
+    }
+  }
+
+  @Test
   void keyListSupportsPagingFilteringAndBackButton() {
     for (int i = 0; i < KEYS; i++) {
       shop.put("/many/%03d".formatted(i), "x");
