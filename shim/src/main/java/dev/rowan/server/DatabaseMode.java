@@ -58,7 +58,7 @@ final class DatabaseMode implements Mode {
 
   @Override
   public BindableService clusterService(Store store) {
-    Readers readers = store.scheduler().databaseReads(config.timing().requestTimeout());
+    Readers readers = store.scheduler().heartbeats(config.timing().requestTimeout());
     return new ClusterService(store, cluster, readers, config.addresses().peers());
   }
 

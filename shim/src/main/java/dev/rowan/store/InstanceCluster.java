@@ -70,9 +70,19 @@ public final class InstanceCluster implements Cluster {
     return instances().liveInstances();
   }
 
-  /** Sends a heartbeat and returns the live instances. Blocks on the database. */
-  public List<InstanceRow> announce() throws LogException {
-    return instances().announce();
+  /** A request for a heartbeat. */
+  public interface Heartbeat {
+    /**
+     * Sends a heartbeat, unless one has been sent since the request. Blocks on the database.
+     *
+     * @return the instances that were alive at some point after the request
+     */
+    List<InstanceRow> send() throws LogException;
+  }
+
+  /** Requests a heartbeat without blocking. */
+  public Heartbeat nextHeartbeat() {
+    return instances().nextHeartbeat();
   }
 
   @Override
@@ -125,7 +135,8 @@ public final class InstanceCluster implements Cluster {
     }
     if (instances().shared()) {
       threads.every(
-          Instances.ANNOUNCE_PERIOD, threads.onReader(() -> sendHeartbeat(sequencer))::start);
+          Instances.ANNOUNCE_PERIOD,
+          threads.jobOn(threads.heartbeats(), () -> sendHeartbeat(sequencer))::start);
     }
   }
 

@@ -59,9 +59,13 @@ final class Instances implements Failover.Peers {
   /** The sequence number of the last heartbeat that was started. Written under the lock. */
   private volatile long lastStartedHeartbeat;
 
-  /** The sequence number of the last heartbeat that succeeded. */
+  /** The sequence number of the last heartbeat that succeeded or failed. */
   @GuardedBy("this")
   private long lastCompletedHeartbeat;
+
+  /** The error of the last completed heartbeat, or null if it succeeded. */
+  @GuardedBy("this")
+  private @Nullable LogException failure;
 
   /** The time at which an instance of an earlier version was last seen alive. */
   private volatile long earlierVersionNanos;
@@ -109,7 +113,7 @@ final class Instances implements Failover.Peers {
       Clock clock)
       throws LogException {
     var instances = new Instances(revisionLog, memberId, name, clientUrls, clock);
-    List<InstanceRow> _ = instances.announce();
+    List<InstanceRow> _ = instances.nextHeartbeat().send();
     return instances;
   }
 
@@ -118,38 +122,38 @@ final class Instances implements Failover.Peers {
   }
 
   /**
-   * Sends a heartbeat, which marks this instance as alive in the database and fetches the list of
-   * live instances. Blocks on the database. Callers that arrive during a heartbeat all share the
-   * next one.
-   *
-   * @return the instances that were alive at some point during the call
+   * Requests a heartbeat, which marks this instance as alive in the database and fetches the list
+   * of live instances. Requests that are made before a heartbeat starts all share its outcome.
    */
-  List<InstanceRow> announce() throws LogException {
+  InstanceCluster.Heartbeat nextHeartbeat() {
     long before = lastStartedHeartbeat;
-    synchronized (this) {
-      if (lastCompletedHeartbeat <= before && !left) {
-        lastStartedHeartbeat++;
-        liveInstances = revisionLog == null ? List.of(self()) : revisionLog.announce(self());
-        lastCompletedHeartbeat = lastStartedHeartbeat;
-        announcedNanos = clock.nanoTime();
-        stalled = false;
-        if (hasEarlierVersion()) {
-          earlierVersionNanos = announcedNanos;
-        }
-      }
-      return liveInstances;
-    }
+    return () -> announceAfter(before);
   }
 
-  /** Sends a heartbeat, and returns false if it failed. Blocks on the database. */
-  boolean tryAnnounce() {
+  private synchronized List<InstanceRow> announceAfter(long before) throws LogException {
+    if (lastCompletedHeartbeat <= before && !left) {
+      lastStartedHeartbeat++;
+      announce();
+      lastCompletedHeartbeat = lastStartedHeartbeat;
+    }
+    if (failure != null) {
+      throw failure;
+    }
+    return liveInstances;
+  }
+
+  @GuardedBy("this")
+  private void announce() {
     try {
-      List<InstanceRow> _ = announce();
-      return true;
+      liveInstances = revisionLog == null ? List.of(self()) : revisionLog.announce(self());
+      failure = null;
+      announcedNanos = clock.nanoTime();
+      stalled = false;
+      if (hasEarlierVersion()) {
+        earlierVersionNanos = announcedNanos;
+      }
     } catch (LogException e) {
-      log.atDebug()
-          .addKeyValue("error", e.getMessage())
-          .log("cannot record this instance's heartbeat");
+      failure = e;
       // A full disk doesn't count as a stall, because clients must still be able to reach the
       // instance to read and to compact.
       if (!stalled
@@ -160,6 +164,18 @@ final class Instances implements Failover.Peers {
             .addKeyValue("error", e.getMessage())
             .log("the database commits nothing, so this instance is not ready");
       }
+    }
+  }
+
+  /** Sends a heartbeat, and returns false if it failed. Blocks on the database. */
+  boolean tryAnnounce() {
+    try {
+      List<InstanceRow> _ = nextHeartbeat().send();
+      return true;
+    } catch (LogException e) {
+      log.atDebug()
+          .addKeyValue("error", e.getMessage())
+          .log("cannot record this instance's heartbeat");
       return false;
     }
   }

@@ -302,7 +302,7 @@ final class StoreParts {
    */
   private void startExpiry() {
     var leases = new LeaseExpiry(role.leadership(), role.elected(), this::submitInBackground);
-    PacedJob measure = threads.onReader(size::measure);
+    PacedJob measure = threads.jobOn(threads.readers, size::measure);
     long everyNth = SIZE_PERIOD.dividedBy(LeaseExpiry.PERIOD);
     var ticks = new AtomicLong();
     // These jobs share a single timer task, so that an idle store wakes up as rarely as possible.

@@ -12,12 +12,16 @@ import dev.rowan.it.Rowan;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
+import dev.rowan.proto.etcdserverpb.ClusterGrpc;
+import dev.rowan.proto.etcdserverpb.HashKVRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
+import dev.rowan.proto.etcdserverpb.MemberListRequest;
 import dev.rowan.proto.etcdserverpb.PutResponse;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.concurrent.Future;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 @Suite.Databases
@@ -133,6 +137,31 @@ final class PostgresFailoverIT extends FailoverContract {
 
       database.standby().startAgain();
       await().until(() -> Scrape.fetch(server.port(), "/readyz").equals("ok\n"));
+    }
+  }
+
+  /** A linearizable member list waits for a commit, whereas a hash only reads the database. */
+  @Test
+  void memberListsDoNotBlockReadsWhileSynchronousStandbyIsUnavailable() throws Exception {
+    replicateSynchronously();
+    try (Server server = Rowan.over(database.endpoint());
+        Client client = server.client()) {
+      long revision = put(server, "kept");
+      database.stopReplication();
+
+      var list = MemberListRequest.newBuilder().setLinearizable(true).build();
+      var cluster = ClusterGrpc.newFutureStub(client.channel());
+      for (Future<?> call : Stream.generate(() -> cluster.memberList(list)).limit(100).toList()) {
+        assertThatThrownBy(call::get).hasMessageContaining("timed out");
+      }
+
+      assertThat(client.maintenance().hashKV(HashKVRequest.getDefaultInstance()).getHashRevision())
+          .isEqualTo(revision);
+      await().until(() -> Scrape.fetch(server.port(), "/readyz").contains("failed"));
+      database.standby().startAgain();
+      await()
+          .ignoreExceptions()
+          .until(() -> client.cluster().memberList(list).getMembersCount() == 1);
     }
   }
 

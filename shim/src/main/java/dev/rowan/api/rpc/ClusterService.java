@@ -56,7 +56,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   @Override
   public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> reply) {
     if (request.getLinearizable() && store.isShared()) {
-      readers.run(timed -> list(instances.announce(), timed), reply);
+      InstanceCluster.Heartbeat heartbeat = instances.nextHeartbeat();
+      readers.run(timed -> list(heartbeat.send(), timed), reply);
     } else {
       list(instances.liveInstances(), reply);
     }

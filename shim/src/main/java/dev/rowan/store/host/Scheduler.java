@@ -49,9 +49,9 @@ public final class Scheduler {
     threads.snapshots.execute(task);
   }
 
-  /** Returns a queue for reads that block on the database. */
-  public Readers databaseReads(Duration timeout) {
-    return threads.readsOn(threads.readers, timeout);
+  /** Returns a queue for calls that wait for a heartbeat. */
+  public Readers heartbeats(Duration timeout) {
+    return threads.readsOn(threads.heartbeats(), timeout);
   }
 
   /** Returns a queue for reads of the history, which don't delay other reads. */

@@ -53,6 +53,7 @@ public final class Threads {
   public final ThreadPoolExecutor readers;
 
   private final LimitedExecutor largeReads;
+  private final LimitedExecutor heartbeats;
 
   /** Runs history reads, which can take longer than ordinary reads. */
   public final ThreadPoolExecutor history;
@@ -82,6 +83,7 @@ public final class Threads {
     pruning.allowCoreThreadTimeOut(true);
     readers = pool(readerThreads, QUEUED_READS_MAX, named("rowan-reader"));
     largeReads = new LimitedExecutor(readers, readerThreads - 1, QUEUED_READS_MAX);
+    heartbeats = new LimitedExecutor(readers, 1, QUEUED_READS_MAX);
     history = pool(HISTORY_READERS, QUEUED_HISTORY_READS_MAX, named("rowan-history"));
     hashing = pool(Math.max(1, processors / 2), QUEUED_HASHES_MAX, named("rowan-passwords"));
     snapshots =
@@ -163,6 +165,14 @@ public final class Threads {
   }
 
   /**
+   * Returns the executor for heartbeats. It uses only one of the {@link #readers}, because a
+   * database whose commits are blocked can still serve reads.
+   */
+  public Executor heartbeats() {
+    return heartbeats;
+  }
+
+  /**
    * Returns a {@code Readers} that runs reads on the given pool and rejects reads that exceed the
    * timeout.
    */
@@ -172,14 +182,14 @@ public final class Threads {
     return reads;
   }
 
-  /** Creates a single-step job that runs on a reader thread. */
-  public PacedJob onReader(Runnable task) {
+  /** Creates a single-step job that runs on the given pool. */
+  public PacedJob jobOn(Executor pool, Runnable task) {
     return new PacedJob(
         () -> {
           task.run();
           return null;
         },
-        readers,
+        pool,
         timer);
   }
 
@@ -190,6 +200,7 @@ public final class Threads {
   public void close() {
     readers.shutdownNow();
     largeReads.clear();
+    heartbeats.clear();
     history.shutdownNow();
     snapshots.shutdownNow();
     defragmenting.shutdownNow();
