@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests what happens when the database's disk fills up while two instances are writing. */
 abstract class FullDatabaseContract {
-  private static final int DISK_MEGABYTES = 256;
+  static final int DISK_MEGABYTES = 256;
 
   /** The free space that is left on the disk, which is enough for only a few writes. */
   private static final long LEFT_BYTES = 64 << 10;
@@ -88,7 +88,7 @@ abstract class FullDatabaseContract {
   }
 
   /** Checks that even linearizable reads still work. */
-  private static void assertReadsWork(Server server) {
+  static void assertReadsWork(Server server) {
     try (Client client = server.client()) {
       assertThat(client.kv().range(Requests.all().setCountOnly(true).build()).getCount())
           .isPositive();
