@@ -39,6 +39,23 @@ public interface SharedLog extends RevisionLog {
     return null;
   }
 
+  /**
+   * Like {@link #acquireWriteLock}, but for a batch that has conflicted repeatedly. A log whose
+   * lock is too expensive for routine use implements only this method.
+   */
+  default @Nullable Changes acquireWriteLockForRetry(Head known, int rowsMax) {
+    return acquireWriteLock(known, rowsMax);
+  }
+
+  /**
+   * Returns whether, since the last call, an append has bypassed an instance that was holding or
+   * awaiting the write lock. The caller should then use the lock too, or it may starve that
+   * instance. Only the appending thread may call this.
+   */
+  default boolean bypassedWriteLock() {
+    return false;
+  }
+
   /** Releases the write lock if this instance holds it. */
   default void releaseWriteLock() {}
 

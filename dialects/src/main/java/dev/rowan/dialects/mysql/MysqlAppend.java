@@ -64,7 +64,7 @@ final class MysqlAppend {
   /**
    * How long a transaction may be idle in the middle of a batch before the server rolls it back.
    */
-  private static final Duration BATCH_IDLE_TIMEOUT = Duration.ofSeconds(2);
+  static final Duration BATCH_IDLE_TIMEOUT = Duration.ofSeconds(2);
 
   private static final Logger LOG = LoggerFactory.getLogger(MysqlAppend.class);
 
@@ -89,7 +89,10 @@ final class MysqlAppend {
     if (AppendTimeout.isLarge(batch)) {
       packets.liftTimeLimit();
     }
-    packets.add("START TRANSACTION");
+    boolean locked = holdsWriteLock(connection, operation);
+    if (!locked) {
+      packets.add("START TRANSACTION");
+    }
     packets.add(
         HEAD,
         batch.revision(),
@@ -117,9 +120,21 @@ final class MysqlAppend {
       packets.add(row, batch.expectedPosition() + 1 + append.laterHeads().size());
     }
     packets.add("COMMIT");
+    if (locked) {
+      return sendAndReset(connection, packets, operation);
+    }
     return packets.needsSeveralPackets()
         ? appendInSeveralPackets(connection, packets, operation)
         : send(connection, packets, operation);
+  }
+
+  /** Returns whether {@link MysqlWriteLock} has already started the transaction. */
+  private boolean holdsWriteLock(Connection connection, String operation) throws LogException {
+    try {
+      return !connection.getAutoCommit();
+    } catch (SQLException e) {
+      throw database.errors().translate(e, operation);
+    }
   }
 
   /**
@@ -133,6 +148,11 @@ final class MysqlAppend {
     } catch (SQLException e) {
       throw database.errors().translate(e, operation);
     }
+    return sendAndReset(connection, packets, operation);
+  }
+
+  private boolean sendAndReset(Connection connection, MysqlPackets packets, String operation)
+      throws LogException {
     boolean appended = send(connection, packets, operation);
     // The result is ignored because the batch is committed either way. If the connection was lost,
     // its next user will notice.
@@ -140,14 +160,17 @@ final class MysqlAppend {
     return appended;
   }
 
-  /**
-   * Rolls back any open transaction and resets the idle timeout. Returns whether the connection was
-   * restored to its original state.
-   */
+  /** Rolls back any open transaction, and restores autocommit mode and the idle timeout. */
+  static void reset(Connection connection) throws SQLException {
+    MysqlReads.rollBack(connection);
+    connection.setAutoCommit(true);
+    MysqlDatabase.setIdleTimeout(connection, MysqlDatabase.IDLE_TIMEOUT);
+  }
+
+  /** Calls {@link #reset}, and returns whether it succeeded. */
   static boolean resetAfterBatch(Connection connection) {
     try {
-      MysqlReads.rollBack(connection);
-      MysqlDatabase.setIdleTimeout(connection, MysqlDatabase.IDLE_TIMEOUT);
+      reset(connection);
       return true;
     } catch (SQLException e) {
       LOG.atDebug().addKeyValue("error", e.getMessage()).log("a connection was lost after a batch");

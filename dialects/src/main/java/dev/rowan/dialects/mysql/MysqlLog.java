@@ -41,6 +41,7 @@ final class MysqlLog extends ServerLog {
   private final MysqlReads reads;
   private final MysqlLag lag;
   private final MysqlAppend append;
+  private final MysqlWriteLock writeLock;
   private final MysqlSpace space;
   private final CountDownLatch closed = new CountDownLatch(1);
 
@@ -52,6 +53,7 @@ final class MysqlLog extends ServerLog {
     this.reads = reads;
     this.lag = lag;
     this.append = new MysqlAppend(database);
+    this.writeLock = new MysqlWriteLock(connections);
     this.space = new MysqlSpace(database.analyzesOnline());
   }
 
@@ -90,8 +92,10 @@ final class MysqlLog extends ServerLog {
   }
 
   private @Nullable AppendConflict tryToAppend(Batch batch) throws LogException {
+    Connection locked = writeLock.claim();
     return connections
         .call(
+            locked == null ? connections.take("appending to") : locked,
             "appending to",
             connection -> {
               AppendConflict rejected = tryToAppend(connection, transaction(batch));
@@ -124,6 +128,23 @@ final class MysqlLog extends ServerLog {
       throws SQLException, LogException {
     rollBack(connection);
     return MysqlAppend.verdict(connection, batch);
+  }
+
+  @Override
+  public @Nullable Changes acquireWriteLockForRetry(Head known, int rowsMax) {
+    try {
+      writeLock.acquire(known);
+      return changesSince(known, rowsMax);
+    } catch (SQLException | LogException e) {
+      LOG.atDebug().addKeyValue("error", e.getMessage()).log("appending without the write lock");
+      writeLock.release();
+      return null;
+    }
+  }
+
+  @Override
+  public void releaseWriteLock() {
+    writeLock.release();
   }
 
   @Override

@@ -1,16 +1,22 @@
 package dev.rowan.dialects.mysql;
 
 import dev.rowan.dialects.ChangesPage;
+import dev.rowan.dialects.Columns;
 import dev.rowan.dialects.CommitLog.Changes;
 import dev.rowan.dialects.FoundRows;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.RowId;
+import dev.rowan.dialects.server.CountedRows;
 import dev.rowan.dialects.server.ServerReads;
+import dev.rowan.dialects.sql.RenderedStatement;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -40,11 +46,32 @@ final class MysqlReads extends ServerReads {
   private static final String ROW =
       "SELECT id, `key`, create_revision, version, lease, value FROM log";
 
+  private static final String BEGIN_SNAPSHOT =
+      "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ;START TRANSACTION WITH CONSISTENT SNAPSHOT";
+
+  /** Counts the rows that {@link RenderedStatement#ROWS_AFTER} selects. */
+  private static final String COUNT_ROWS_AFTER =
+      "SELECT COUNT(*) FROM (SELECT id FROM log WHERE id > ? LIMIT "
+          + RenderedStatement.VALUE_ROWS
+          + ") l";
+
   private final MysqlLag lag;
+  private final String fewChangesSql;
 
   MysqlReads(MysqlDatabase database, MysqlLag lag) {
     super(database);
     this.lag = lag;
+    this.fewChangesSql =
+        String.join(
+            ";",
+            BEGIN_SNAPSHOT,
+            HEAD_AND_TOKEN,
+            database.sql().text(RenderedStatement.ROWS_AFTER),
+            COUNT_ROWS_AFTER,
+            database.sql().text(RenderedStatement.META_AFTER),
+            database.sql().text(RenderedStatement.COUNT_META_AFTER),
+            database.sql().text(RenderedStatement.HEADS_AFTER),
+            "ROLLBACK");
   }
 
   @Override
@@ -53,28 +80,97 @@ final class MysqlReads extends ServerReads {
     try (PreparedStatement select = connection.prepareStatement(HEAD_AND_TOKEN)) {
       select.setObject(1, position);
       try (ResultSet result = select.executeQuery()) {
-        if (!result.next()) {
-          throw noHead();
-        }
-        if (MysqlSettings.isOn(result.getString(8)) || MysqlSettings.isOn(result.getString(9))) {
-          throw MysqlErrors.readOnly();
-        }
-        noteVersion(connection, result.getInt(11));
-        return snapshot(result, 1, result.getObject(10, Long.class), result.getLong(12));
+        return snapshotOfPrimary(connection, result);
       }
     }
   }
 
+  private Snapshot snapshotOfPrimary(Connection connection, ResultSet result)
+      throws SQLException, LogException {
+    if (!result.next()) {
+      throw noHead();
+    }
+    if (MysqlSettings.isOn(result.getString(8)) || MysqlSettings.isOn(result.getString(9))) {
+      throw MysqlErrors.readOnly();
+    }
+    noteVersion(connection, result.getInt(11));
+    return snapshot(result, 1, result.getObject(10, Long.class), result.getLong(12));
+  }
+
+  /**
+   * {@inheritDoc} A few changes take only one round trip, because an append conflicts if another
+   * instance commits while this one is reading.
+   */
   @Override
   protected Changes changesSince(Connection connection, Head known, int rowsMax)
       throws SQLException, LogException {
-    long newest = Math.max(known.position(), lag.newest());
-    Head now = head(connection).head();
-    lag.check(newest, now.position());
-    ChangesPage.checkOrder(known, now);
-    return now.position() == known.position()
-        ? new Changes(now, List.of(), List.of(), false)
-        : changesInPages(connection, known, rowsMax);
+    Changes few = fewChanges(connection, known, rowsMax);
+    return few == null ? changesInPages(connection, known, rowsMax) : few;
+  }
+
+  /** Reads a page of changes in one packet, or returns null if the page needs more rows. */
+  private @Nullable Changes fewChanges(Connection connection, Head known, int rowsMax)
+      throws SQLException, LogException {
+    long position = known.position();
+    long lastId = RowId.last(known.revision());
+    long newest = Math.max(position, lag.newest());
+    try (PreparedStatement packet = connection.prepareStatement(fewChangesSql)) {
+      long[] parameters = {position, lastId, lastId, position, position, position};
+      for (int i = 0; i < parameters.length; i++) {
+        packet.setLong(i + 1, parameters[i]);
+      }
+      packet.execute();
+      Snapshot now = snapshotOfPrimary(connection, nextResult(packet));
+      checkServer(now.fingerprint());
+      lag.check(newest, now.head().position());
+      ChangesPage.checkOrder(known, now.head());
+      return now.head().position() == position
+          ? new Changes(now.head(), List.of(), List.of(), false)
+          : fill(now.pageAfter(known, rowsMax), packet, known.clusterId());
+    }
+  }
+
+  private static @Nullable Changes fill(ChangesPage page, Statement packet, long clusterId)
+      throws SQLException, LogException {
+    int rows = 0;
+    for (ResultSet result = nextResult(packet); result.next(); rows++) {
+      if (!page.full()) {
+        var _ = page.add(Columns.row(result));
+      }
+    }
+    CountedRows.compare("log", rows, nextCount(packet));
+    if (page.full()) {
+      return page.endEarly();
+    }
+    if (rows == RenderedStatement.VALUE_ROWS) {
+      return null;
+    }
+    List<MetaRow> meta = new ArrayList<>();
+    for (ResultSet result = nextResult(packet); result.next(); ) {
+      meta.add(Columns.meta(result));
+    }
+    CountedRows.compare("meta", meta.size(), nextCount(packet));
+    List<Head> heads = new ArrayList<>();
+    for (ResultSet result = nextResult(packet); result.next(); ) {
+      heads.add(Columns.head(result, 1, clusterId));
+    }
+    return page.end(meta).with(heads);
+  }
+
+  /** Closes the packet's current result, and returns the result of its next query. */
+  private static ResultSet nextResult(Statement packet) throws SQLException {
+    while (!packet.getMoreResults()) {
+      if (packet.getUpdateCount() == -1) {
+        throw new SQLException("the server did not return the results of all statements");
+      }
+    }
+    return packet.getResultSet();
+  }
+
+  private static long nextCount(Statement packet) throws SQLException {
+    ResultSet result = nextResult(packet);
+    result.next();
+    return result.getLong(1);
   }
 
   @Override
@@ -99,9 +195,7 @@ final class MysqlReads extends ServerReads {
   @Override
   protected void beginSnapshot(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement()) {
-      statement.execute(
-          "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ;"
-              + "START TRANSACTION WITH CONSISTENT SNAPSHOT");
+      statement.execute(BEGIN_SNAPSHOT);
     }
   }
 

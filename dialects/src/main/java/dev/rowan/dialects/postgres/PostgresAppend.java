@@ -98,7 +98,7 @@ final class PostgresAppend {
       )
       """;
 
-  private static final String COUNT = " SELECT count(*), " + WARN + " FROM moved";
+  private static final String COUNT = " SELECT count(*), " + WARN;
 
   /**
    * Locks a row so that the commit waits for the standbys. A row lock writes to the WAL but leaves
@@ -155,7 +155,8 @@ final class PostgresAppend {
       PostgresSchema schema,
       Append append,
       boolean withTime,
-      boolean hasHistory)
+      boolean hasHistory,
+      PostgresWriteLock writeLock)
       throws SQLException {
     Batch batch = append.batch();
     var sql = new StringBuilder(APPEND);
@@ -187,9 +188,16 @@ final class PostgresAppend {
       sql.append(SKIP_HISTORY);
       parameters.numbers(batch.revision());
     }
-    try (PreparedStatement insert = committing(connection, schema, sql + COUNT)) {
+    sql.append(COUNT).append(", ").append(writeLock.isFreeSql()).append(" FROM moved");
+    try (PreparedStatement insert = committing(connection, schema, sql.toString())) {
       parameters.bind(insert);
-      return commit(insert) == 1;
+      try (ResultSet result = commit(insert)) {
+        result.next();
+        if (!result.getBoolean(3)) {
+          writeLock.noteBypassed();
+        }
+        return result.getLong(1) == 1;
+      }
     }
   }
 
@@ -203,16 +211,11 @@ final class PostgresAppend {
         schema.qualify(connection.getAutoCommit() ? sql : sql + "; COMMIT"));
   }
 
-  /**
-   * Runs a statement prepared by {@link #committing}, and returns its first column, or 0 if it
-   * returns no row.
-   */
-  private static long commit(PreparedStatement statement) throws SQLException {
+  /** Runs a statement prepared by {@link #committing}. */
+  private static ResultSet commit(PreparedStatement statement) throws SQLException {
     statement.execute();
     PostgresErrors.checkReplicated(statement);
-    try (ResultSet result = statement.getResultSet()) {
-      return result.next() ? result.getLong(1) : 0;
-    }
+    return statement.getResultSet();
   }
 
   /**
@@ -223,8 +226,9 @@ final class PostgresAppend {
    * @return the server's fingerprint
    */
   static long awaitStandbys(Connection connection, PostgresSchema schema) throws SQLException {
-    try (PreparedStatement lock = committing(connection, schema, AWAIT_STANDBYS)) {
-      return commit(lock);
+    try (PreparedStatement lock = committing(connection, schema, AWAIT_STANDBYS);
+        ResultSet result = commit(lock)) {
+      return result.next() ? result.getLong(1) : 0;
     }
   }
 

@@ -19,7 +19,7 @@ final class PostgresErrors implements ServerErrors {
   static final String ROW_EXISTS = "23505";
   static final String READ_ONLY = "25006";
   private static final String TABLE_MISSING = "42P01";
-  private static final String NOT_PERMITTED = "42501";
+  static final String NOT_PERMITTED = "42501";
 
   /** The server's pg_hba.conf rejects this user, at least for this database. */
   private static final String NOT_ADMITTED = "28000";

@@ -87,10 +87,19 @@ final class PostgresLog extends ServerLog {
       beginWithoutLimits(connection, doing);
     }
     try {
-      return PostgresAppend.append(connection, schema, append, storesTime(batch), hasHistory());
+      return PostgresAppend.append(
+          connection, schema, append, storesTime(batch), hasHistory(), writeLock);
     } catch (SQLException e) {
-      throw database.errors().translateAppend(e, doing);
+      if (!writeLock.disableCheckIfDenied(e)) {
+        throw database.errors().translateAppend(e, doing);
+      }
     }
+    try {
+      rollBack(connection);
+    } catch (SQLException e) {
+      throw database.errors().translate(e, doing);
+    }
+    return insert(connection, append, doing);
   }
 
   /**
@@ -159,6 +168,11 @@ final class PostgresLog extends ServerLog {
       writeLock.release();
       return null;
     }
+  }
+
+  @Override
+  public boolean bypassedWriteLock() {
+    return writeLock.wasBypassed();
   }
 
   @Override

@@ -22,10 +22,14 @@ final class PostgresWriteLock {
   /** The idle time after which the server terminates the session that holds the lock. */
   private static final Duration HELD_MAX = Duration.ofSeconds(2);
 
+  private static final String TRY_LOCK = "pg_try_advisory_xact_lock_shared";
+
   private final PostgresConnections connections;
   private final PostgresSchema schema;
   private final PostgresChanges.ChangesQuery lockQuery;
   private @Nullable Connection held;
+  private boolean bypassed;
+  private boolean checkDenied;
 
   PostgresWriteLock(PostgresConnections connections, PostgresSchema schema) {
     this.connections = connections;
@@ -64,6 +68,42 @@ final class PostgresWriteLock {
     release();
     connections.failed(e);
     return null;
+  }
+
+  /**
+   * Returns an SQL expression that is false if another session holds or awaits the lock. It never
+   * waits, so that a suspended lock holder can't block the append that evaluates it.
+   */
+  String isFreeSql() {
+    return checkDenied ? "true" : TRY_LOCK + "(" + schema.writeLock() + ")";
+  }
+
+  /**
+   * Disables {@link #isFreeSql} if the error shows that the role may not use advisory locks, and
+   * returns whether it did so.
+   */
+  boolean disableCheckIfDenied(SQLException e) {
+    if (checkDenied
+        || !PostgresErrors.state(e).equals(PostgresErrors.NOT_PERMITTED)
+        || !String.valueOf(e.getMessage()).contains(TRY_LOCK)) {
+      return false;
+    }
+    checkDenied = true;
+    LOG.atWarn()
+        .addKeyValue("error", e.getMessage())
+        .log("cannot use advisory locks, so this instance may delay the writes of other instances");
+    return true;
+  }
+
+  void noteBypassed() {
+    bypassed = true;
+  }
+
+  /** Returns whether an append has bypassed the lock since the last call. */
+  boolean wasBypassed() {
+    boolean was = bypassed;
+    bypassed = false;
+    return was;
   }
 
   /** Hands over the connection that holds the lock, if there is one. The caller must close it. */

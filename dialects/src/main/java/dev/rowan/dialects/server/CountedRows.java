@@ -18,7 +18,7 @@ import java.sql.SQLException;
  * compares the number of rows received with the server's own count in the same snapshot. Not
  * thread-safe.
  */
-final class CountedRows {
+public final class CountedRows {
 
   private final Connection connection;
   private final Sql sql;
@@ -88,7 +88,8 @@ final class CountedRows {
     }
   }
 
-  private static void compare(String table, long received, long counted) throws LogException {
+  /** Throws unless all rows that the server counted were received. */
+  public static void compare(String table, long received, long counted) throws LogException {
     if (received != counted) {
       String message =
           ("the database returned %d of %d rows of the table %s. Check whether a setting or a proxy"

@@ -139,6 +139,65 @@ final class MysqlLogTest extends ServerLogContract {
   }
 
   @Test
+  void holderOfWriteLockAppendsBeforeWaitingInstance() throws Exception {
+    Head before = batches.head();
+    Batch batch = batches.next(batches.put("a", "1"));
+    Batch rival =
+        new Batch(
+            batch.expectedPosition(),
+            batch.expectedToken(),
+            99,
+            before.revision(),
+            -1,
+            List.of(),
+            List.of(),
+            0);
+    try (SharedLog other = open();
+        ExecutorService threads = Executors.newSingleThreadExecutor()) {
+      assertThat(log.acquireWriteLockForRetry(before, 100)).isNotNull();
+      Future<?> waiting =
+          threads.submit(() -> {
+            other.append(rival);
+            return other;
+          });
+      String inserts =
+          "SELECT COUNT(*) FROM information_schema.processlist"
+              + " WHERE db = '%s' AND info LIKE 'INSERT INTO head%%'".formatted(database);
+      await().until(() -> waiting.isDone() || Server.number(inserts) > 0);
+
+      log.append(batch);
+
+      assertThatThrownBy(waiting::get).hasCauseInstanceOf(LogException.Conflict.class);
+      assertThat(other.head()).isEqualTo(batches.head());
+    }
+  }
+
+  @Test
+  void rejectedAppendUnderWriteLockStoresNothing() throws Exception {
+    execute(database, "ALTER TABLE log ADD CHECK (LENGTH(value) < 3)");
+    Head before = batches.head();
+    assertThat(log.acquireWriteLockForRetry(before, 100)).isNotNull();
+
+    Batch batch = batches.next(batches.put("a", "too long"));
+    assertThatThrownBy(() -> log.append(batch)).isInstanceOf(LogException.class);
+
+    assertThat(log.head()).isEqualTo(before);
+  }
+
+  @Test
+  void stalledInstanceLosesWriteLock() throws Exception {
+    try (SharedLog other = open()) {
+      assertThat(log.acquireWriteLockForRetry(batches.head(), 100)).isNotNull();
+
+      other.append(batches.next(batches.put("a", "1")));
+
+      log.releaseWriteLock();
+      log.append(batches.next(batches.put("a", "2")));
+      assertThat(other.head()).isEqualTo(batches.head());
+    }
+  }
+
+  @Test
   void appendIsRetriedAfterDeadlock() throws Exception {
     MetaRow meta = new MetaRow("lease", ByteString.copyFromUtf8("1"), ByteString.EMPTY);
     log.append(batches.withMeta(meta));

@@ -122,6 +122,36 @@ final class PostgresLogTest extends ServerLogContract {
   }
 
   @Test
+  void appendReportsThatItBypassedWriteLock() throws Exception {
+    try (SharedLog other = open()) {
+      other.append(batches.next(batches.put("a", "1")));
+      assertThat(other.bypassedWriteLock()).isFalse();
+
+      assertThat(take(log)).isNotNull();
+      other.append(batches.next(batches.put("a", "2")));
+      log.releaseWriteLock();
+
+      assertThat(other.bypassedWriteLock()).isTrue();
+      assertThat(other.bypassedWriteLock()).as("reported only once").isFalse();
+    }
+  }
+
+  @Test
+  void appendSucceedsIfRoleMayNotUseAdvisoryLocks() throws Exception {
+    createUser("lockless", "secret");
+    execute(
+        database,
+        "GRANT ALL ON ALL TABLES IN SCHEMA public TO lockless;"
+            + "REVOKE ALL ON FUNCTION pg_try_advisory_xact_lock_shared(bigint) FROM PUBLIC");
+    try (SharedLog restricted =
+        Server.open(Server.host(), database, Map.of("user", "lockless", "password", "secret"))) {
+      restricted.append(batches.next(batches.put("a", "1")));
+    }
+
+    assertThat(log.head()).isEqualTo(batches.head());
+  }
+
+  @Test
   void appendReleasesWriteLock() throws Exception {
     try (SharedLog other = open()) {
       assertThat(take(log)).isNotNull();

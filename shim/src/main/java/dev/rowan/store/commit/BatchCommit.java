@@ -53,6 +53,9 @@ final class BatchCommit {
   /** The delay before retrying after a database failure. */
   private static final Duration RETRY_AFTER = Duration.ofMillis(50);
 
+  /** The number of conflicts after which a batch is retried under the write lock. */
+  private static final int CONFLICTS_BEFORE_LOCK = 2;
+
   private final CommitLog revisionLog;
   private final StoreState state;
   private final LogReader reader;
@@ -77,6 +80,12 @@ final class BatchCommit {
 
   /** The store's revision when an append last ran out of space, or -1. */
   private volatile long outOfSpaceAtRevision = -1;
+
+  /**
+   * A position that includes every write acknowledged before the current batch's commands arrived,
+   * or the maximum value if none is known.
+   */
+  private long currentAtPosition = Long.MAX_VALUE;
 
   BatchCommit(
       CommitLog revisionLog,
@@ -140,19 +149,24 @@ final class BatchCommit {
 
   /**
    * Commits the batch, retrying until every command has an outcome or no client is waiting any
-   * longer.
+   * longer. Releases the write lock after each attempt.
    */
   void commit(List<QueuedCommand<?>> batch) throws LogException, InterruptedException {
+    currentAtPosition = Long.MAX_VALUE;
+    int conflicts = 0;
     boolean conflicted = false;
     boolean oneByOne = false;
     while (!batch.isEmpty()) {
       try {
         reader.recoverIfDue();
-        reader.readUnderWriteLock();
         if (conflicted) {
           reader.sync(true);
           conflicted = false;
+          if (++conflicts >= CONFLICTS_BEFORE_LOCK) {
+            reader.acquireWriteLockForRetry();
+          }
         }
+        reader.readUnderWriteLock();
         attempt(batch, oneByOne);
       } catch (LogException.Conflict | LogException.Pruned e) {
         conflicted = true;
@@ -168,6 +182,8 @@ final class BatchCommit {
         oneByOne = isolateRejectedCommand(batch, oneByOne, e);
       } catch (LogException.Unavailable | LogException.UnknownOutcome e) {
         awaitLog(batch, e);
+      } finally {
+        reader.releaseWriteLock();
       }
     }
   }
@@ -507,12 +523,18 @@ final class BatchCommit {
 
   /**
    * Checks that this instance's view is current. A batch without changes appends nothing, so a
-   * stale view would otherwise go undetected and produce stale responses.
+   * stale view would otherwise go undetected and produce stale responses. Once the view has reached
+   * the position that an earlier attempt found, it is current, even if a busy instance has appended
+   * again since.
    */
   private void requireCurrentView(List<QueuedCommand<?>> batch) throws LogException {
     boolean answersClients =
         batch.stream().anyMatch(queued -> !(queued.command() instanceof Command.ExpireLeases));
-    if (answersClients && reader.isOutdated()) {
+    if (!answersClients || state.head().position() >= currentAtPosition) {
+      return;
+    }
+    currentAtPosition = reader.positionToReach();
+    if (state.head().position() < currentAtPosition) {
       throw new LogException.Conflict("another instance has appended to the log");
     }
   }

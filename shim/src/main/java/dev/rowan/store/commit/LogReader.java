@@ -18,7 +18,6 @@ import dev.rowan.store.index.KeyEntry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -82,15 +81,25 @@ final class LogReader {
     contendedNanos = host.clock().nanoTime();
   }
 
-  /**
-   * Acquires the write lock if other instances are also appending. Returns whether the caller must
-   * call {@link #releaseWriteLock}.
-   */
+  /** Acquires the write lock if other instances are also appending. Returns whether it did so. */
   boolean acquireWriteLock() {
+    if (shared != null && shared.bypassedWriteLock()) {
+      noteContention();
+    }
     if (shared != null && host.clock().nanoTime() - contendedNanos <= CONTENDED.toNanos()) {
       unread = shared.acquireWriteLock(state.head(), SYNC_ROWS_MAX);
     }
     return unread != null;
+  }
+
+  /**
+   * Acquires the write lock for a batch that keeps conflicting. Without the lock, a busy instance
+   * that is closer to the database would win every race.
+   */
+  void acquireWriteLockForRetry() {
+    if (shared != null) {
+      unread = shared.acquireWriteLockForRetry(state.head(), SYNC_ROWS_MAX);
+    }
   }
 
   /**
@@ -105,17 +114,20 @@ final class LogReader {
     }
   }
 
+  /** Releases the write lock if this instance holds it. */
   void releaseWriteLock() {
     unread = null;
-    Objects.requireNonNull(shared).releaseWriteLock();
+    if (shared != null) {
+      shared.releaseWriteLock();
+    }
   }
 
   /**
-   * Returns whether the log's head differs from the known head, because another instance appended
-   * or the database lost writes.
+   * Returns the position that this instance must reach in order to see all committed writes, or the
+   * maximum value if the log has diverged from the known head.
    */
-  boolean isOutdated() throws LogException {
-    return shared != null && !state.head().isSameAs(shared.head());
+  long positionToReach() throws LogException {
+    return shared == null ? 0 : LogPoller.positionToReach(state.head(), shared.head());
   }
 
   /**
@@ -139,9 +151,7 @@ final class LogReader {
     if (failover == null || !failover.isDue()) {
       return;
     }
-    if (shared != null) {
-      releaseWriteLock();
-    }
+    releaseWriteLock();
     // Treat a takeover in progress as complete, because its final step may be among the lost
     // writes.
     Phase phase = state.ownership().committed().ownership().getPhase();

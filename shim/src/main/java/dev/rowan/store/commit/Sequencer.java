@@ -603,13 +603,9 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
       work(gathered);
       return;
     }
-    try {
-      List<QueuedWork> all = new ArrayList<>(gathered);
-      all.addAll(backlog.gather(null));
-      work(all);
-    } finally {
-      reader.releaseWriteLock();
-    }
+    List<QueuedWork> all = new ArrayList<>(gathered);
+    all.addAll(backlog.gather(null));
+    work(all);
   }
 
   private static boolean mayAppend(QueuedWork queued) {

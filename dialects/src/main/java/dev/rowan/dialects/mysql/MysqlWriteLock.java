@@ -1,0 +1,80 @@
+package dev.rowan.dialects.mysql;
+
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A transaction that locks the end of the head table, so that other instances' appends wait until
+ * this instance has appended in the same transaction. The server terminates the session if the
+ * instance stalls. Used by a single thread.
+ */
+final class MysqlWriteLock {
+  private static final Logger LOG = LoggerFactory.getLogger(MysqlWriteLock.class);
+
+  /**
+   * At REPEATABLE READ, the query also locks the gap after the last row. MariaDB's snapshot
+   * isolation would make it fail whenever it has to wait for an append. It locks nothing if a proxy
+   * has discarded the idle timeout.
+   */
+  private static final String LOCK =
+      "SET SESSION autocommit = 0 /*M!110402 , SESSION innodb_snapshot_isolation = OFF */;"
+          + "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ;"
+          + "SELECT COUNT(*) FROM head WHERE position >= %s AND @@wait_timeout <= %s FOR UPDATE";
+
+  private final MysqlConnections connections;
+  private @Nullable Connection held;
+
+  MysqlWriteLock(MysqlConnections connections) {
+    this.connections = connections;
+  }
+
+  /** Acquires the lock. The caller must call {@link #release} even if this method fails. */
+  void acquire(Head known) throws SQLException, LogException {
+    Connection connection = connections.take("acquiring the write lock in");
+    held = connection;
+    MysqlDatabase.setIdleTimeout(connection, MysqlAppend.BATCH_IDLE_TIMEOUT);
+    // This also tells the pool to restore autocommit mode.
+    connection.setAutoCommit(false);
+    try (Statement statement = connection.createStatement()) {
+      statement.execute(
+          LOCK.formatted(known.position(), MysqlAppend.BATCH_IDLE_TIMEOUT.toSeconds()));
+    }
+  }
+
+  /**
+   * Hands over the connection that holds the lock, if there is one. It is not in autocommit mode.
+   * The caller must reset and close it.
+   */
+  @Nullable Connection claim() {
+    Connection connection = held;
+    held = null;
+    return connection;
+  }
+
+  void release() {
+    Connection claimed = claim();
+    if (claimed == null) {
+      return;
+    }
+    try {
+      connections.call(
+          claimed,
+          "releasing the write lock in",
+          connection -> {
+            MysqlAppend.reset(connection);
+            return connection;
+          });
+    } catch (LogException e) {
+      // The connection has been closed, which also releases the lock.
+      LOG.atDebug()
+          .addKeyValue("error", e.getMessage())
+          .log("lost the session with the write lock");
+    }
+  }
+}
