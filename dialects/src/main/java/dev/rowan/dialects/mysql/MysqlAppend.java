@@ -54,6 +54,14 @@ final class MysqlAppend {
           + (" AND ? IN (0, " + MysqlHosts.FINGERPRINT + ") AND ")
           + IS_WRITABLE;
 
+  /**
+   * Inserts nothing, but fails if the log table is locked or not writable. It is needed because the
+   * store uses an empty batch to test whether an outage has ended.
+   */
+  private static final String NO_ROWS =
+      "INSERT INTO log (id, `key`, create_revision, version, lease, value)"
+          + " SELECT 0, '', 0, 0, 0, '' FROM DUAL WHERE FALSE";
+
   private static final String VERDICT =
       "SELECT (SELECT token FROM head WHERE position = ?),"
           + " (SELECT token FROM head WHERE position = ?), (SELECT MAX(position) FROM head), "
@@ -112,6 +120,9 @@ final class MysqlAppend {
     }
     if (withTime) {
       addTime(packets, batch.rows().getFirst().revision(), batch.timeMillis());
+    }
+    if (batch.rows().isEmpty() && batch.meta().isEmpty()) {
+      packets.add(NO_ROWS);
     }
     for (LogRow row : batch.rows()) {
       packets.add(row);

@@ -2,6 +2,7 @@ package dev.rowan.dialects.postgres;
 
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.server.ServerErrors;
+import java.net.SocketTimeoutException;
 import java.sql.SQLException;
 import java.sql.SQLTransientException;
 import java.sql.SQLWarning;
@@ -24,6 +25,7 @@ final class PostgresErrors implements ServerErrors {
   /** The server's pg_hba.conf rejects this user, at least for this database. */
   private static final String NOT_ADMITTED = "28000";
 
+  private static final String CONNECTION_FAILURE = "08006";
   private static final String DISK_FULL = "53100";
   private static final String SERIALIZATION_FAILURE = "40001";
   private static final String DEADLOCK = "40P01";
@@ -42,7 +44,7 @@ final class PostgresErrors implements ServerErrors {
 
   @Override
   public LogException translate(SQLException e, String doing) {
-    String message = doing + ": " + e.getMessage();
+    String message = describe(e, doing);
     return switch (state(e)) {
       case DISK_FULL -> new LogException.Full(message, e);
       case READ_ONLY ->
@@ -75,7 +77,15 @@ final class PostgresErrors implements ServerErrors {
           ? new LogException.Rejected(doing + ": " + e.getMessage(), e)
           : translate(e, doing);
     }
-    return new LogException.UnknownOutcome(doing + ": " + e.getMessage(), e);
+    return new LogException.UnknownOutcome(describe(e, doing), e);
+  }
+
+  /** Names a response timeout explicitly, because the driver reports it as a failure to send. */
+  private static String describe(SQLException e, String doing) {
+    return e.getCause() instanceof SocketTimeoutException && state(e).equals(CONNECTION_FAILURE)
+        ? doing
+            + ": the server did not respond in time; it may be unreachable, or waiting for a lock, its disk or a synchronous standby"
+        : doing + ": " + e.getMessage();
   }
 
   /**

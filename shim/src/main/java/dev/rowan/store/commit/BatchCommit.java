@@ -73,8 +73,8 @@ final class BatchCommit {
   private volatile boolean stopping;
 
   /**
-   * The time of the first failure since the last successful append, or null if there was none.
-   * Out-of-space failures are excluded.
+   * When the first work that failed since the last successful append started, or null if none
+   * failed. Out-of-space failures are excluded.
    */
   private volatile @Nullable Long failingSinceNanos;
 
@@ -472,7 +472,7 @@ final class BatchCommit {
   private void pauseAfter(LogException e) throws InterruptedException {
     metrics.commitFailed();
     if (failingSinceNanos == null) {
-      failingSinceNanos = hostClock.nanoTime();
+      failingSinceNanos = grace.workStartNanos();
     }
     outage.failed(e);
     if (failover != null) {

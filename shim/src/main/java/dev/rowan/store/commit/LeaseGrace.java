@@ -57,6 +57,11 @@ final class LeaseGrace {
     workStartNanos = nanoTime.getAsLong();
   }
 
+  /** Returns when the current round of work started, or when it last appended a batch. */
+  long workStartNanos() {
+    return workStartNanos;
+  }
+
   void workEnds() {
     noticeLongWork(nanoTime.getAsLong());
   }

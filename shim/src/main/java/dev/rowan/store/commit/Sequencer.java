@@ -5,6 +5,7 @@ import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.base.etcd.Replies;
+import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
@@ -96,6 +97,9 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   private volatile boolean stopping;
   private volatile Forwarding forwarding = Forwarding.NONE;
 
+  /** The result of the latest probe. Only the timer thread uses this field. */
+  private CompletableFuture<?> probe = CompletableFuture.completedFuture(null);
+
   /** An operation on the log that changes neither keys nor meta state. */
   public interface Task<R> {
     R run() throws LogException;
@@ -162,8 +166,8 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   /** Starts the periodic checks that {@link #isStalled} relies on. */
   public void watchProgress(Threads threads) {
     threads.every(StallWatchdog.PERIOD, progress::check);
-    if (!(revisionLog instanceof SharedLog)) {
-      threads.every(StallWatchdog.PERIOD, this::probeFailingFile);
+    if (revisionLog instanceof DatabaseLog) {
+      threads.every(StallWatchdog.PERIOD, this::probeFailingDatabase);
     }
   }
 
@@ -172,17 +176,16 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
    * forces an append. The probe is needed because a server that isn't ready receives no client
    * writes.
    */
-  private void probeFailingFile() {
-    if (commits.failingFor() != null && inFlight.isEmpty() && backlog.size() == 0) {
-      var _ = submit(new Command.ExpireLeases(0, Duration.ZERO));
+  private void probeFailingDatabase() {
+    if (commits.failingFor() != null && probe.isDone()) {
+      probe = submit(new Command.ExpireLeases(0, Duration.ZERO));
     }
   }
 
   @Override
   public boolean isStalled() {
-    // Only a standalone store needs this check. Instances that share a database detect failing
-    // appends through heartbeats, and a quorum member exits if it can't write its file.
-    Duration failing = revisionLog instanceof SharedLog ? null : commits.failingFor();
+    // A quorum member needs no such check, because it exits if it can't write its file.
+    Duration failing = revisionLog instanceof DatabaseLog ? commits.failingFor() : null;
     return progress.isStalled() || (failing != null && failing.toNanos() >= requestTimeoutNanos);
   }
 
