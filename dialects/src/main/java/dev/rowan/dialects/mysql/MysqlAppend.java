@@ -39,6 +39,7 @@ import org.slf4j.LoggerFactory;
  * otherwise let privileged users write.
  *
  * <p>A batch that is too large for one packet is split into several, and only the last one commits.
+ * The same applies to every batch on {@linkplain MysqlSettings#isGalera Galera}.
  */
 final class MysqlAppend {
   /**
@@ -92,14 +93,33 @@ final class MysqlAppend {
   boolean append(
       Connection connection, Append append, boolean withTime, boolean hasHistory, String operation)
       throws LogException {
-    Batch batch = append.batch();
-    MysqlPackets packets = new MysqlPackets(database.packetBytesMax());
-    if (AppendTimeout.isLarge(batch)) {
-      packets.liftTimeLimit();
+    MysqlPackets packets;
+    boolean locked;
+    try {
+      packets = new MysqlPackets(database.packetBytesMax(), MysqlSettings.isGalera(connection));
+      // If this connection holds the write lock, the transaction has already started.
+      locked = !connection.getAutoCommit();
+    } catch (SQLException e) {
+      throw database.errors().translate(e, operation);
     }
-    boolean locked = holdsWriteLock(connection, operation);
     if (!locked) {
       packets.add("START TRANSACTION");
+    }
+    addBatch(packets, append, withTime, hasHistory);
+    packets.add("COMMIT");
+    if (locked) {
+      return sendAndReset(connection, packets, operation);
+    }
+    return packets.needsSeveralPackets()
+        ? appendInSeveralPackets(connection, packets, operation)
+        : send(connection, packets, operation);
+  }
+
+  private void addBatch(MysqlPackets packets, Append append, boolean withTime, boolean hasHistory)
+      throws LogException.Rejected {
+    Batch batch = append.batch();
+    if (AppendTimeout.isLarge(batch)) {
+      packets.liftTimeLimit();
     }
     packets.add(
         HEAD,
@@ -129,22 +149,6 @@ final class MysqlAppend {
     }
     for (MetaRow row : batch.meta()) {
       packets.add(row, batch.expectedPosition() + 1 + append.laterHeads().size());
-    }
-    packets.add("COMMIT");
-    if (locked) {
-      return sendAndReset(connection, packets, operation);
-    }
-    return packets.needsSeveralPackets()
-        ? appendInSeveralPackets(connection, packets, operation)
-        : send(connection, packets, operation);
-  }
-
-  /** Returns whether {@link MysqlWriteLock} has already started the transaction. */
-  private boolean holdsWriteLock(Connection connection, String operation) throws LogException {
-    try {
-      return !connection.getAutoCommit();
-    } catch (SQLException e) {
-      throw database.errors().translate(e, operation);
     }
   }
 
@@ -269,10 +273,20 @@ final class MysqlAppend {
     return statements;
   }
 
-  /** Runs statements in one transaction and one packet. */
+  /** Runs statements in one transaction, which takes one packet except on Galera. */
   static void transact(Connection connection, List<String> statements) throws SQLException {
     try (Statement all = connection.createStatement()) {
-      all.execute("START TRANSACTION;" + String.join(";", statements) + ";COMMIT");
+      if (!MysqlSettings.isGalera(connection)) {
+        all.execute("START TRANSACTION;" + String.join(";", statements) + ";COMMIT");
+        return;
+      }
+      MysqlDatabase.setIdleTimeout(connection, BATCH_IDLE_TIMEOUT);
+      all.execute("START TRANSACTION");
+      for (String statement : statements) {
+        all.execute(statement);
+      }
+      all.execute("COMMIT");
+      var _ = resetAfterBatch(connection);
     }
   }
 }

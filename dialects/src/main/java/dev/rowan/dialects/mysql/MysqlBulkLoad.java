@@ -14,11 +14,13 @@ import java.util.List;
 final class MysqlBulkLoad extends ServerBulkLoad {
   private final MysqlDatabase database;
   private final String doing;
+  private final boolean galera;
 
   MysqlBulkLoad(Connection connection, Head base, MysqlDatabase database) throws SQLException {
     super(connection, base);
     this.database = database;
     this.doing = "bulk loading " + database.name();
+    this.galera = MysqlSettings.isGalera(connection);
     MysqlPackets begin = packets();
     begin.add("START TRANSACTION");
     begin.send(connection);
@@ -30,7 +32,7 @@ final class MysqlBulkLoad extends ServerBulkLoad {
   }
 
   private MysqlPackets packets() {
-    return new MysqlPackets(database.packetBytesMax());
+    return new MysqlPackets(database.packetBytesMax(), galera);
   }
 
   @Override

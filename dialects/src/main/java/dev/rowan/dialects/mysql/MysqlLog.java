@@ -204,7 +204,7 @@ final class MysqlLog extends ServerLog {
    */
   @Override
   protected void vacuum(Connection connection) throws SQLException {
-    if (MysqlSettings.of(connection).isGalera()) {
+    if (MysqlSettings.isGalera(connection)) {
       LOG.info("skipping the table rebuild, because Galera would block all writes while it runs");
     } else if (!MysqlServer.of(connection).isTidb()) {
       space.rebuild(connection, hasHistory());

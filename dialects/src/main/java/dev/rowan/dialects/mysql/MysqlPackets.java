@@ -58,6 +58,7 @@ final class MysqlPackets {
   private static final boolean SMALL_HEAP = Memory.isTinyHeap();
 
   private final long rowBytesMax;
+  private final boolean oneStatementEach;
   private final List<Packet> packets = new ArrayList<>();
   private StringBuilder sql = new StringBuilder();
   private List<@Nullable Object> values = new ArrayList<>();
@@ -67,8 +68,11 @@ final class MysqlPackets {
 
   /**
    * @param packetBytesMax the size of the largest packet that the server accepts
+   * @param oneStatementEach whether each statement needs its own packet; see {@link
+   *     MysqlSettings#isGalera}
    */
-  MysqlPackets(long packetBytesMax) {
+  MysqlPackets(long packetBytesMax, boolean oneStatementEach) {
+    this.oneStatementEach = oneStatementEach;
     this.rowBytesMax =
         (SMALL_HEAP ? Math.min(packetBytesMax, DRIVER_BUFFER_BYTES) : packetBytesMax)
             - PACKET_RESERVE_BYTES;
@@ -90,7 +94,7 @@ final class MysqlPackets {
 
   /** Adds a statement without rows. */
   void add(String statement, Object... of) {
-    close();
+    beginStatement();
     sql.append(statement).append(';');
     values.addAll(List.of(of));
   }
@@ -143,7 +147,7 @@ final class MysqlPackets {
     if (insert.equals(open)) {
       sql.append(',');
     } else {
-      close();
+      beginStatement();
       sql.append(beforeInsert).append(insert.into);
       open = insert;
     }
@@ -171,6 +175,14 @@ final class MysqlPackets {
                 + " bytes, but the server's max_allowed_packet is "
                 + (rowBytesMax + PACKET_RESERVE_BYTES);
     return new LogException.Rejected(message, new SQLException(message));
+  }
+
+  private void beginStatement() {
+    if (oneStatementEach) {
+      finishPacket();
+    } else {
+      close();
+    }
   }
 
   private void close() {

@@ -98,22 +98,38 @@ final class MysqlReads extends ServerReads {
   }
 
   /**
-   * {@inheritDoc} A few changes take only one round trip, because an append conflicts if another
-   * instance commits while this one is reading.
+   * {@inheritDoc} Except on Galera, a few changes take only one round trip, because an append
+   * conflicts if another instance commits while this one is reading.
    */
   @Override
   protected Changes changesSince(Connection connection, Head known, int rowsMax)
       throws SQLException, LogException {
-    Changes few = fewChanges(connection, known, rowsMax);
+    long newest = Math.max(known.position(), lag.newest());
+    Changes few =
+        MysqlSettings.isGalera(connection)
+            ? noChanges(known, newest, head(connection).head())
+            : fewChanges(connection, known, newest, rowsMax);
     return few == null ? changesInPages(connection, known, rowsMax) : few;
   }
 
+  /**
+   * Checks the log's head, and returns an empty page, or null if the head has moved.
+   *
+   * @param newest a position that the log had reached before the head was read
+   */
+  private @Nullable Changes noChanges(Head known, long newest, Head now) throws LogException {
+    lag.check(newest, now.position());
+    ChangesPage.checkOrder(known, now);
+    return now.position() == known.position()
+        ? new Changes(now, List.of(), List.of(), false)
+        : null;
+  }
+
   /** Reads a page of changes in one packet, or returns null if the page needs more rows. */
-  private @Nullable Changes fewChanges(Connection connection, Head known, int rowsMax)
+  private @Nullable Changes fewChanges(Connection connection, Head known, long newest, int rowsMax)
       throws SQLException, LogException {
     long position = known.position();
     long lastId = RowId.last(known.revision());
-    long newest = Math.max(position, lag.newest());
     try (PreparedStatement packet = connection.prepareStatement(fewChangesSql)) {
       long[] parameters = {position, lastId, lastId, position, position, position};
       for (int i = 0; i < parameters.length; i++) {
@@ -122,11 +138,8 @@ final class MysqlReads extends ServerReads {
       packet.execute();
       Snapshot now = snapshotOfPrimary(connection, nextResult(packet));
       checkServer(now.fingerprint());
-      lag.check(newest, now.head().position());
-      ChangesPage.checkOrder(known, now.head());
-      return now.head().position() == position
-          ? new Changes(now.head(), List.of(), List.of(), false)
-          : fill(now.pageAfter(known, rowsMax), packet, known.clusterId());
+      Changes none = noChanges(known, newest, now.head());
+      return none != null ? none : fill(now.pageAfter(known, rowsMax), packet, known.clusterId());
     }
   }
 

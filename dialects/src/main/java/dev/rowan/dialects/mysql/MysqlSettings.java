@@ -22,6 +22,9 @@ record MysqlSettings(Map<String, String> variables) {
 
   private static final String GALERA_READY = "SHOW STATUS LIKE 'wsrep_ready'";
 
+  /** The client info property that marks a connection to Galera. The driver stores it locally. */
+  private static final String GALERA_MARK = "rowan.galera";
+
   MysqlSettings {
     variables = Map.copyOf(variables);
   }
@@ -55,8 +58,15 @@ record MysqlSettings(Map<String, String> variables) {
     return variable != null && !variable.equals("0") && !variable.equalsIgnoreCase("OFF");
   }
 
-  boolean isGalera() {
-    return isOn(variables.get("wsrep_on"));
+  /**
+   * Returns whether the connection leads to a Galera member, without querying the server.
+   *
+   * <p>A transaction on such a connection must send each statement in its own packet. If Galera
+   * aborts a transaction between two statements of one packet, it may not report an error. The
+   * remaining statements then commit individually, and COMMIT succeeds.
+   */
+  static boolean isGalera(Connection connection) throws SQLException {
+    return connection.getClientInfo(GALERA_MARK) != null;
   }
 
   /**
@@ -76,7 +86,8 @@ record MysqlSettings(Map<String, String> variables) {
   void makeConsistent(Connection connection) throws SQLException {
     // Configure the session even in a single-node cluster, because other nodes may join while the
     // connection is open.
-    if (isGalera()) {
+    if (isOn(variables.get("wsrep_on"))) {
+      connection.setClientInfo(GALERA_MARK, "true");
       set(connection, "wsrep_sync_wait = 1, SESSION wsrep_dirty_reads = 0");
     }
     String consistency = groupConsistency();

@@ -5,6 +5,7 @@ import dev.rowan.dialects.LogException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,8 +28,15 @@ final class MysqlWriteLock {
           + "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ;"
           + "SELECT COUNT(*) FROM head WHERE position >= %s AND @@wait_timeout <= %s FOR UPDATE";
 
+  /**
+   * How long the lock remains usable. If the server terminated the session just before an append,
+   * the append's outcome would be unknown.
+   */
+  private static final Duration USABLE = MysqlAppend.BATCH_IDLE_TIMEOUT.minusMillis(500);
+
   private final MysqlConnections connections;
   private @Nullable Connection held;
+  private long requestedNanos;
 
   MysqlWriteLock(MysqlConnections connections) {
     this.connections = connections;
@@ -41,6 +49,7 @@ final class MysqlWriteLock {
     MysqlDatabase.setIdleTimeout(connection, MysqlAppend.BATCH_IDLE_TIMEOUT);
     // This also tells the pool to restore autocommit mode.
     connection.setAutoCommit(false);
+    requestedNanos = System.nanoTime();
     try (Statement statement = connection.createStatement()) {
       statement.execute(
           LOCK.formatted(known.position(), MysqlAppend.BATCH_IDLE_TIMEOUT.toSeconds()));
@@ -52,13 +61,17 @@ final class MysqlWriteLock {
    * The caller must reset and close it.
    */
   @Nullable Connection claim() {
+    if (held != null && System.nanoTime() - requestedNanos > USABLE.toNanos()) {
+      release();
+    }
     Connection connection = held;
     held = null;
     return connection;
   }
 
   void release() {
-    Connection claimed = claim();
+    Connection claimed = held;
+    held = null;
     if (claimed == null) {
       return;
     }

@@ -191,7 +191,6 @@ final class MysqlLogTest extends ServerLogContract {
 
       other.append(batches.next(batches.put("a", "1")));
 
-      log.releaseWriteLock();
       log.append(batches.next(batches.put("a", "2")));
       assertThat(other.head()).isEqualTo(batches.head());
     }
