@@ -246,7 +246,12 @@ public final class MysqlDatabase extends ServerDatabase {
     long seconds = silence.toSeconds();
     try (Statement statement = connection.createStatement()) {
       statement.execute(
-          "SET SESSION wait_timeout = " + seconds + ", SESSION net_read_timeout = " + seconds);
+          "SET SESSION wait_timeout = "
+              + seconds
+              + ", SESSION net_read_timeout = "
+              + seconds
+              + ", SESSION net_write_timeout = "
+              + seconds);
     }
   }
 

@@ -64,14 +64,12 @@ final class MysqlReads extends ServerReads {
     this.fewChangesSql =
         String.join(
             ";",
-            BEGIN_SNAPSHOT,
             HEAD_AND_TOKEN,
             database.sql().text(RenderedStatement.ROWS_AFTER),
             COUNT_ROWS_AFTER,
             database.sql().text(RenderedStatement.META_AFTER),
             database.sql().text(RenderedStatement.COUNT_META_AFTER),
-            database.sql().text(RenderedStatement.HEADS_AFTER),
-            "ROLLBACK");
+            database.sql().text(RenderedStatement.HEADS_AFTER));
   }
 
   @Override
@@ -105,10 +103,11 @@ final class MysqlReads extends ServerReads {
   protected Changes changesSince(Connection connection, Head known, int rowsMax)
       throws SQLException, LogException {
     long newest = Math.max(known.position(), lag.newest());
+    String sql = BEGIN_SNAPSHOT + ";" + fewChangesSql + ";ROLLBACK";
     Changes few =
         MysqlSettings.isGalera(connection)
             ? noChanges(known, newest, head(connection).head())
-            : fewChanges(connection, known, newest, rowsMax);
+            : fewChanges(connection, sql, known, newest, rowsMax);
     return few == null ? changesInPages(connection, known, rowsMax) : few;
   }
 
@@ -125,12 +124,30 @@ final class MysqlReads extends ServerReads {
         : null;
   }
 
-  /** Reads a page of changes in one packet, or returns null if the page needs more rows. */
-  private @Nullable Changes fewChanges(Connection connection, Head known, long newest, int rowsMax)
+  /**
+   * Reads changes in the transaction of the {@link MysqlWriteLock}, or returns null if that needs
+   * more than one packet. Another connection could queue behind a defragmentation that is itself
+   * waiting for the lock.
+   */
+  @Nullable Changes fewChangesUnderLock(Connection locked, Head known, int rowsMax)
+      throws SQLException, LogException {
+    long newest = Math.max(known.position(), lag.newest());
+    return MysqlSettings.isGalera(locked)
+        ? null
+        : fewChanges(locked, "DO 0;" + fewChangesSql, known, newest, rowsMax);
+  }
+
+  /**
+   * Reads a page of changes in one packet, or returns null if the page needs more rows.
+   *
+   * @param sql the packet, whose first statement must not be a query
+   */
+  private @Nullable Changes fewChanges(
+      Connection connection, String sql, Head known, long newest, int rowsMax)
       throws SQLException, LogException {
     long position = known.position();
     long lastId = RowId.last(known.revision());
-    try (PreparedStatement packet = connection.prepareStatement(fewChangesSql)) {
+    try (PreparedStatement packet = connection.prepareStatement(sql)) {
       long[] parameters = {position, lastId, lastId, position, position, position};
       for (int i = 0; i < parameters.length; i++) {
         packet.setLong(i + 1, parameters[i]);

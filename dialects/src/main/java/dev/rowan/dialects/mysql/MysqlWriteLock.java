@@ -3,8 +3,8 @@ package dev.rowan.dialects.mysql;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,8 +25,8 @@ final class MysqlWriteLock {
    */
   private static final String LOCK =
       "SET SESSION autocommit = 0 /*M!110402 , SESSION innodb_snapshot_isolation = OFF */;"
-          + "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ;"
-          + "SELECT COUNT(*) FROM head WHERE position >= %s AND @@wait_timeout <= %s FOR UPDATE";
+          + "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ;START TRANSACTION;"
+          + "SELECT COUNT(*) FROM head WHERE position >= ? AND @@wait_timeout <= ? FOR UPDATE";
 
   /**
    * How long the lock remains usable. If the server terminated the session just before an append,
@@ -42,18 +42,23 @@ final class MysqlWriteLock {
     this.connections = connections;
   }
 
-  /** Acquires the lock. The caller must call {@link #release} even if this method fails. */
-  void acquire(Head known) throws SQLException, LogException {
+  /**
+   * Acquires the lock, and returns its connection. The caller must call {@link #release} even if
+   * this method fails.
+   */
+  Connection acquire(Head known) throws SQLException, LogException {
     Connection connection = connections.take("acquiring the write lock in");
     held = connection;
     MysqlDatabase.setIdleTimeout(connection, MysqlAppend.BATCH_IDLE_TIMEOUT);
     // This also tells the pool to restore autocommit mode.
     connection.setAutoCommit(false);
     requestedNanos = System.nanoTime();
-    try (Statement statement = connection.createStatement()) {
-      statement.execute(
-          LOCK.formatted(known.position(), MysqlAppend.BATCH_IDLE_TIMEOUT.toSeconds()));
+    try (PreparedStatement lock = connection.prepareStatement(LOCK)) {
+      lock.setLong(1, known.position());
+      lock.setLong(2, MysqlAppend.BATCH_IDLE_TIMEOUT.toSeconds());
+      lock.execute();
     }
+    return connection;
   }
 
   /**

@@ -61,7 +61,7 @@ final class GaleraTest {
       for (Future<List<LogRow>> writer : writers) {
         acknowledged.addAll(writer.get());
       }
-      acknowledged.sort(Comparator.comparing(LogRow::id));
+      acknowledged.sort(Comparator.comparingLong(LogRow::id));
 
       ScannedLog stored = ScannedLog.from(log);
       assertThat(acknowledged.size()).as("some appends conflicted").isBetween(1, 3 * ATTEMPTS - 1);

@@ -173,6 +173,26 @@ final class MysqlLogTest extends ServerLogContract {
   }
 
   @Test
+  void writeLockReturnsChangesOfAppendThatItWaitedFor() throws Exception {
+    Head before = batches.head();
+    try (Connection other = Server.connect(database);
+        ExecutorService threads = Executors.newSingleThreadExecutor()) {
+      other.setAutoCommit(false);
+      other.createStatement().execute("INSERT INTO head VALUES (2, 1, -1, 5)");
+      var locking = threads.submit(() -> log.acquireWriteLockForRetry(before, 100));
+      String waiting =
+          "SELECT COUNT(*) FROM information_schema.processlist"
+              + " WHERE db = '%s' AND info LIKE '%%FOR UPDATE'".formatted(database);
+      await().until(() -> Server.number(waiting) > 0);
+
+      other.commit();
+
+      assertThat(locking.get().head().token()).isEqualTo(5);
+      log.releaseWriteLock();
+    }
+  }
+
+  @Test
   void rejectedAppendUnderWriteLockStoresNothing() throws Exception {
     execute(database, "ALTER TABLE log ADD CHECK (LENGTH(value) < 3)");
     Head before = batches.head();
