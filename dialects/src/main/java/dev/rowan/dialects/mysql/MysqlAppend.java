@@ -57,7 +57,7 @@ final class MysqlAppend {
 
   /**
    * Inserts nothing, but fails if the log table is locked or not writable. It is needed because the
-   * store uses an empty batch to test whether an outage has ended.
+   * store treats any successful append as the end of an outage.
    */
   private static final String NO_ROWS =
       "INSERT INTO log (id, `key`, create_revision, version, lease, value)"
@@ -141,7 +141,7 @@ final class MysqlAppend {
     if (withTime) {
       addTime(packets, batch.rows().getFirst().revision(), batch.timeMillis());
     }
-    if (batch.rows().isEmpty() && batch.meta().isEmpty()) {
+    if (batch.rows().isEmpty()) {
       packets.add(NO_ROWS);
     }
     for (LogRow row : batch.rows()) {

@@ -11,6 +11,7 @@ import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
 import dev.rowan.it.SlowLink;
 import dev.rowan.it.conformance.Requests;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import java.io.IOException;
 import java.sql.Connection;
@@ -133,6 +134,24 @@ abstract class ContentionContract {
         await().failFast(() -> isReady(server)).until(() -> failures(server) >= failures + 3);
       }
       await().until(() -> isReady(server));
+    }
+  }
+
+  /** A lease doesn't need the log table, but its success would end the outage prematurely. */
+  @Test
+  void leaseGrantFailsWhileLogTableIsLocked() throws SQLException {
+    String endpoint = database().newDatabase();
+    LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(60).build();
+    try (Server server = Rowan.over(endpoint);
+        Client client = server.client();
+        Connection other = connect(endpoint);
+        Statement lock = other.createStatement()) {
+      client.lease().leaseGrant(grant);
+      lock.execute(lockLogTable());
+
+      assertThatThrownBy(() -> client.lease().leaseGrant(grant))
+          .hasMessageContaining("request timed out");
+      await().until(() -> !isReady(server));
     }
   }
 
