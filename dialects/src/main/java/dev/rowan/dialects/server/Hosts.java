@@ -530,13 +530,16 @@ public final class Hosts implements AutoCloseable {
     }
   }
 
+  /** Closes in the background, because closing waits for any query that the ranking abandoned. */
   private static void closeUnless(@Nullable Session used, CompletableFuture<Session> attempt) {
     var _ =
-        attempt.thenAccept(session -> {
-          if (!session.equals(used)) {
-            close(session.connection());
-          }
-        });
+        attempt.thenAcceptAsync(
+            session -> {
+              if (!session.equals(used)) {
+                close(session.connection());
+              }
+            },
+            THREADS);
   }
 
   private static void close(@Nullable Connection connection) {
