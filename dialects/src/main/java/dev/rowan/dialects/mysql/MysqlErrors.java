@@ -72,7 +72,7 @@ final class MysqlErrors implements ServerErrors {
   private static String message(SQLException e, String doing) {
     String variable =
         switch (code(e)) {
-          case 3100 -> "group_replication_transaction_size_limit";
+          case 3100 -> "group_replication_transaction_size_limit, or has the primary changed";
           case PACKET_TOO_LARGE -> "max_allowed_packet";
           case 8004 -> "TiDB's txn-total-size-limit";
           case ENTRY_TOO_LARGE -> "TiDB's txn-entry-size-limit";
@@ -82,14 +82,30 @@ final class MysqlErrors implements ServerErrors {
     return doing + ": " + e.getMessage() + hint;
   }
 
-  private static boolean isDefiniteRejection(SQLException e) {
+  /**
+   * Returns whether the error is known to occur before the commit. Any other error could come from
+   * a proxy or a cluster member that stopped waiting for the commit.
+   */
+  private boolean isDefiniteRejection(SQLException e) {
     return switch (code(e)) {
-      // Code 0 is a driver error. The other codes mean a shutdown, a lost or killed connection, or
-      // a failed commit.
-      case 0, 1053, 1077, 1078, 1079, 1152, 1158, 1159, 1160, 1161, 1180, 1184, 1317 -> false;
-      case 1927, 3100, 3169, 4031, 8501 -> false;
-      default -> !state(e).startsWith("08");
+      // These codes mean a file system error, or a limit on connections, memory or transactions.
+      case 3, 1026, 1030, 1040, 1041, 1197, 1203, 4151, 8004 -> true;
+      default ->
+          isRetryable(e)
+              || isReadOnly(e)
+              || isLockTimeout(e)
+              || isNotPermitted(e)
+              // The remaining rejections report a full or damaged table.
+              || !(translate(e, "") instanceof LogException.Unavailable);
     };
+  }
+
+  /**
+   * Returns whether a commit failed with a code that Group Replication uses for conflicts between
+   * members. The codes have other causes too, so they don't prove that nothing was committed.
+   */
+  static boolean suggestsCommitConflict(SQLException e) {
+    return code(e) == 1180 || code(e) == 3101;
   }
 
   @Override

@@ -110,8 +110,35 @@ final class MysqlLog extends ServerLog {
   @Override
   protected boolean insert(Connection connection, Append transaction, String doing)
       throws LogException {
-    return append.append(
-        connection, transaction, storesTime(transaction.batch()), hasHistory(), doing);
+    Batch batch = transaction.batch();
+    try {
+      return append.append(connection, transaction, storesTime(batch), hasHistory(), doing);
+    } catch (LogException.UnknownOutcome e) {
+      if (lostToAnotherMember(connection, batch, e)) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * Returns whether a commit failed because another batch took its position. Group Replication
+   * detects a race between members only at the commit, instead of reporting a duplicate key.
+   */
+  private static boolean lostToAnotherMember(
+      Connection connection, Batch batch, LogException.UnknownOutcome failure) {
+    if (!(failure.getCause() instanceof SQLException cause
+        && MysqlErrors.suggestsCommitConflict(cause))) {
+      return false;
+    }
+    try {
+      MysqlAppend.reset(connection);
+      AppendConflict verdict = MysqlAppend.verdict(connection, batch);
+      return verdict.token() != null && !verdict.has(batch);
+    } catch (SQLException | LogException.Unavailable e) {
+      failure.addSuppressed(e);
+      return false;
+    }
   }
 
   /**

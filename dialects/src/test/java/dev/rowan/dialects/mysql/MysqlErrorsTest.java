@@ -39,7 +39,7 @@ final class MysqlErrorsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {0, 1053, 1317, 1927, 4031, 8501})
+  @ValueSource(ints = {0, 1053, 1105, 1180, 1317, 1927, 2013, 3100, 3101, 4031, 8501, 9001})
   void interruptedAppendHasUnknownOutcome(int code) {
     assertThat(ERRORS.isRetryable(serverError(code))).isFalse();
     assertThat(ERRORS.translateAppend(serverError(code), "appending"))
