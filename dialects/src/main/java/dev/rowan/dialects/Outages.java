@@ -24,10 +24,11 @@ public final class Outages {
   /**
    * The MySQL and MariaDB error codes for transient failures: there are too many connections in
    * total or for this user; the server is shutting down; a Galera node isn't ready; a lock is held,
-   * for example by a backup; the server is a replica that hasn't been promoted yet.
+   * for example by a backup; the server is a replica that hasn't been promoted yet; a Group
+   * Replication member isn't online, or can't reach its group.
    */
   private static final Set<Integer> TRANSIENT_CODES =
-      Set.of(1040, 1047, 1053, 1203, 1205, 1226, 1290, 1792, 1836);
+      Set.of(1040, 1047, 1053, 1203, 1205, 1226, 1290, 1792, 1836, 3796, 3797);
 
   /**
    * PgBouncer's message when it rejects a connection parameter. The SQLSTATE is the same as for an

@@ -48,6 +48,8 @@ final class OutagesTest {
     "08004, 1040, true", // MySQL: too many connections
     "08S01, 1053, true", // MySQL: shutting down
     "HY000, 1205, true", // MySQL: a backup holds a lock
+    "HY000, 3796, true", // Group Replication: the member is not online
+    "HY000, 3797, true", // Group Replication: the group did not respond
     "28P01, 0, false", // PostgreSQL: wrong password
     "28000, 1045, false", // MySQL: wrong password
     "42501, 0, false", // PostgreSQL: permission denied

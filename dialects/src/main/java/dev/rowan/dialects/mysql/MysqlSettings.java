@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 record MysqlSettings(Map<String, String> variables) {
   private static final String VARIABLES =
       "SHOW VARIABLES WHERE Variable_name IN ('read_only', 'innodb_read_only', 'wsrep_on',"
-          + " 'group_replication_consistency', 'group_replication_single_primary_mode')";
+          + " 'group_replication_consistency')";
 
   private static final String GALERA_READY = "SHOW STATUS LIKE 'wsrep_ready'";
 
@@ -98,21 +98,15 @@ record MysqlSettings(Map<String, String> variables) {
 
   /**
    * Returns the Group Replication consistency level that Rowan needs, or null if the server's level
-   * is already strict enough.
+   * is already strict enough. Only the levels that include BEFORE contact the group for a read. At
+   * the others, a primary that has lost its majority returns stale data indefinitely.
    */
   @Nullable String groupConsistency() {
-    String level = variables.getOrDefault("group_replication_consistency", "");
-    // BEFORE_ON_PRIMARY_FAILOVER is too weak in multi-primary mode, because no primary is ever
-    // elected.
-    boolean singlePrimary =
-        isOn(variables.getOrDefault("group_replication_single_primary_mode", "ON"));
-    boolean weak =
-        level.equalsIgnoreCase("EVENTUAL")
-            || (!singlePrimary && level.equalsIgnoreCase("BEFORE_ON_PRIMARY_FAILOVER"));
-    if (!weak) {
-      return null;
-    }
-    return singlePrimary ? "BEFORE_ON_PRIMARY_FAILOVER" : "BEFORE";
+    return switch (variables.getOrDefault("group_replication_consistency", "")) {
+      case "EVENTUAL", "BEFORE_ON_PRIMARY_FAILOVER" -> "BEFORE";
+      case "AFTER" -> "BEFORE_AND_AFTER";
+      default -> null;
+    };
   }
 
   private static void set(Connection connection, String setting) throws SQLException {

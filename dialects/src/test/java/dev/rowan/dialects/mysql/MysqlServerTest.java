@@ -58,21 +58,14 @@ final class MysqlServerTest {
 
   @ParameterizedTest
   @CsvSource({
-    "EVENTUAL, ON, BEFORE_ON_PRIMARY_FAILOVER",
-    "BEFORE_ON_PRIMARY_FAILOVER, ON,",
-    "EVENTUAL, OFF, BEFORE",
-    "BEFORE_ON_PRIMARY_FAILOVER, OFF, BEFORE",
-    "BEFORE_AND_AFTER, OFF,"
+    "EVENTUAL, BEFORE",
+    "BEFORE_ON_PRIMARY_FAILOVER, BEFORE",
+    "AFTER, BEFORE_AND_AFTER",
+    "BEFORE,",
+    "BEFORE_AND_AFTER,"
   })
-  void weakGroupReplicationConsistencyLevelIsRaised(
-      String level, String singlePrimary, String wanted) {
-    var settings =
-        new MysqlSettings(
-            Map.of(
-                "group_replication_consistency",
-                level,
-                "group_replication_single_primary_mode",
-                singlePrimary));
+  void weakGroupReplicationConsistencyLevelIsRaised(String level, String wanted) {
+    var settings = new MysqlSettings(Map.of("group_replication_consistency", level));
 
     assertThat(settings.groupConsistency()).isEqualTo(wanted);
   }

@@ -9,11 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * A MySQL server from conda-forge, with its default settings. Its log is written under {@code
- * target}.
- */
-public final class MysqlServer {
+/** A MySQL server from conda-forge. Its log is written under {@code target}. */
+public final class MysqlServer implements AutoCloseable {
   private static final String VERSION = "9.6.0";
 
   /** The server logs this text once it is listening on its port. */
@@ -22,8 +19,9 @@ public final class MysqlServer {
   private final AtomicInteger databases = new AtomicInteger();
   private final int port = Ports.free();
   private final Path directory = Directories.temporary();
+  private final ServerProcess process;
 
-  private MysqlServer() {
+  MysqlServer(String... flags) {
     Path program =
         CondaPackages.bin("mysql-" + VERSION, "mysql-server=" + VERSION).resolve("mysqld");
     Exec.output(new ProcessBuilder(command(program, "--initialize-insecure")));
@@ -35,12 +33,9 @@ public final class MysqlServer {
             "--socket=" + socket(),
             "--mysqlx=OFF",
             "--max-connections=300");
-    ServerProcess process =
-        ServerProcess.start(serve, Directories.createRetained("mysql").resolve("log"), READY);
-    AtExit.add(() -> {
-      process.killTree();
-      Directories.delete(directory);
-    });
+    serve.addAll(List.of(flags));
+    process = ServerProcess.start(serve, Directories.createRetained("mysql").resolve("log"), READY);
+    AtExit.add(this::close);
     process.awaitReady();
   }
 
@@ -57,7 +52,7 @@ public final class MysqlServer {
     static final MysqlServer SERVER = new MysqlServer();
   }
 
-  /** Returns the server shared by all tests in this JVM. */
+  /** Returns the server shared by all tests in this JVM, which has the default settings. */
   public static MysqlServer shared() {
     return Shared.SERVER;
   }
@@ -75,14 +70,30 @@ public final class MysqlServer {
     return directory.resolve("socket");
   }
 
+  /** Opens a session as root. */
+  public Connection connect() throws SQLException {
+    String url = "jdbc:mariadb://127.0.0.1:" + port + "/?sslMode=trust";
+    return DriverManager.getConnection(url, "root", "");
+  }
+
   /** Runs a statement as root. */
   public void execute(String sql) {
-    String url = "jdbc:mariadb://127.0.0.1:" + port + "/?sslMode=trust";
-    try (Connection connection = DriverManager.getConnection(url, "root", "");
+    try (Connection connection = connect();
         Statement statement = connection.createStatement()) {
       statement.execute(sql);
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }
+  }
+
+  /** Suspends the server. Its connections stay open. */
+  public void hang() {
+    process.suspend();
+  }
+
+  @Override
+  public void close() {
+    process.killTree();
+    Directories.delete(directory);
   }
 }
