@@ -561,6 +561,11 @@ public abstract class ServerLog implements FailoverLog {
           }
         }
       }
+      if (liveInstances.stream().noneMatch(instance -> instance.id() == self.id())) {
+        throw new SQLException(
+            "the database did not return the heartbeat that this instance just wrote. If a proxy"
+                + " sends reads to a replica, disable its load balancing for Rowan");
+      }
       return liveInstances;
     }
   }

@@ -88,6 +88,19 @@ final class PostgresLogTest extends ServerLogContract {
     assertThat(log.announce(second)).containsExactly(second);
   }
 
+  /** The trigger hides the heartbeat, like a proxy that sends reads to a lagging standby. */
+  @Test
+  void heartbeatFailsUnlessItCanBeReadBack() throws Exception {
+    Server.execute(
+        database,
+        "CREATE FUNCTION hide() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';"
+            + "CREATE TRIGGER hide BEFORE INSERT ON instance FOR EACH ROW EXECUTE FUNCTION hide()");
+
+    assertThatThrownBy(() -> log.announce(new InstanceRow(1, 1, "a", List.of())))
+        .isInstanceOf(LogException.Unavailable.class)
+        .hasMessageContaining("disable its load balancing");
+  }
+
   @Test
   void appendNotifiesOnlyOtherInstances() throws Exception {
     Duration soon = Duration.ofMillis(100);
