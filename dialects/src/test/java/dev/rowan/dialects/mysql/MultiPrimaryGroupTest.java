@@ -12,7 +12,7 @@ import java.sql.Connection;
 import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -20,18 +20,11 @@ import org.junit.jupiter.api.Timeout;
 /** Tests the log on Group Replication in multi-primary mode. */
 @Suite.Databases
 final class MultiPrimaryGroupTest extends MultiPrimaryContract {
-  private static MysqlGroup cluster;
+  @AutoClose private static MysqlGroup cluster;
 
   @BeforeAll
   static void start() {
     cluster = MysqlGroup.multiPrimary();
-  }
-
-  @AfterAll
-  static void stop() {
-    if (cluster != null) {
-      cluster.close();
-    }
   }
 
   @Override
