@@ -38,9 +38,14 @@ final class PostgresVariables {
    */
   private static final Map<String, Set<String>> SAFE =
       Map.of(
-          "synchronous_commit", Set.of("on", "true", "yes", "1", "remote_apply"),
-          "zero_damaged_pages", OFF,
-          "ignore_checksum_failure", OFF);
+          "synchronous_commit",
+          Set.of("on", "true", "yes", "1", "remote_apply"),
+          "default_transaction_isolation",
+          Set.of("read committed"),
+          "zero_damaged_pages",
+          OFF,
+          "ignore_checksum_failure",
+          OFF);
 
   private final List<String> warnings;
   private final List<String> options = new ArrayList<>();

@@ -46,8 +46,11 @@ final class MysqlReads extends ServerReads {
   private static final String ROW =
       "SELECT id, `key`, create_revision, version, lease, value FROM log";
 
+  /** Acquires metadata locks. It reads no row, so the next query takes the snapshot. */
+  private static final String LOCK_TABLES = "DO (SELECT 1 FROM store, head, log, meta WHERE FALSE)";
+
   private static final String BEGIN_SNAPSHOT =
-      "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ;START TRANSACTION WITH CONSISTENT SNAPSHOT";
+      "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ;START TRANSACTION;" + LOCK_TABLES;
 
   /** Counts the rows that {@link RenderedStatement#ROWS_AFTER} selects. */
   private static final String COUNT_ROWS_AFTER =
@@ -134,7 +137,7 @@ final class MysqlReads extends ServerReads {
     long newest = Math.max(known.position(), lag.newest());
     return MysqlSettings.isGalera(locked)
         ? null
-        : fewChanges(locked, "DO 0;" + fewChangesSql, known, newest, rowsMax);
+        : fewChanges(locked, LOCK_TABLES + ";" + fewChangesSql, known, newest, rowsMax);
   }
 
   /**

@@ -23,6 +23,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.flywaydb.core.api.FlywayException;
 import org.jspecify.annotations.Nullable;
@@ -76,6 +77,13 @@ public final class PostgresDatabase extends ServerDatabase {
           + " WHERE name = 'client_connection_check_interval' AND setting = '0'";
 
   /**
+   * The settings for every session. At a stricter isolation level, a statement takes its snapshot
+   * before it waits for a table lock, and can then miss rows that pg_repack has copied.
+   */
+  private static final List<String> SESSION =
+      List.of(DETECT_DISCONNECT, "SET default_transaction_isolation = 'read committed'");
+
+  /**
    * Disables any timeouts that the operator has configured, since they are meant for short
    * statements. transaction_timeout requires PostgreSQL 17, and idle_session_timeout requires
    * PostgreSQL 14. The query avoids pg_settings, which takes longer to read than a typical append.
@@ -106,18 +114,18 @@ public final class PostgresDatabase extends ServerDatabase {
         AND a.grantee <> (SELECT oid FROM pg_roles WHERE rolname = current_user)
       """;
 
-  private static final Purpose OPENING =
-      new Purpose(false, SLOW_RESPONSE_TIMEOUT, List.of(DETECT_DISCONNECT));
+  private static final Purpose OPENING = new Purpose(false, SLOW_RESPONSE_TIMEOUT, SESSION);
 
-  private static final Purpose REQUESTS =
-      new Purpose(false, RESPONSE_TIMEOUT, List.of(DETECT_DISCONNECT));
+  private static final Purpose REQUESTS = new Purpose(false, RESPONSE_TIMEOUT, SESSION);
 
   private static final Purpose LONG_WORK =
-      new Purpose(false, SLOW_RESPONSE_TIMEOUT, List.of(DETECT_DISCONNECT, NO_LIMITS_IN_SESSION));
+      new Purpose(
+          false,
+          SLOW_RESPONSE_TIMEOUT,
+          Stream.concat(SESSION.stream(), Stream.of(NO_LIMITS_IN_SESSION)).toList());
 
   /** Rowan only reads kine's table, so a standby is acceptable. */
-  private static final Purpose KINE =
-      new Purpose(true, SLOW_RESPONSE_TIMEOUT, List.of(DETECT_DISCONNECT));
+  private static final Purpose KINE = new Purpose(true, SLOW_RESPONSE_TIMEOUT, SESSION);
 
   /**
    * Matches a search path that consists of a single schema. Rowan creates that schema if it is
@@ -335,7 +343,9 @@ public final class PostgresDatabase extends ServerDatabase {
       // This connection was opened before pooler detection, so the session settings have not been
       // applied to it.
       try (Statement statement = connection.createStatement()) {
-        PostgresDataSource.set(statement, DETECT_DISCONNECT);
+        for (String setting : SESSION) {
+          PostgresDataSource.set(statement, setting);
+        }
       }
     }
     schema = findSchema(connection);

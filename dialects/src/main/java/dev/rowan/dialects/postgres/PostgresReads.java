@@ -37,6 +37,12 @@ final class PostgresReads extends ServerReads {
           + ROWS
           + ") found) counted WHERE coalesce(earlier, 0) <= ?";
 
+  /** The last statement is the first query, so it takes the snapshot. */
+  private static final String BEGIN_SNAPSHOT =
+      "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY; SET LOCAL statement_timeout = 0;"
+          + " LOCK TABLE {store}, {head}, {log}, {meta} IN ACCESS SHARE MODE; "
+          + PostgresDatabase.NO_LIMITS_IN_TRANSACTION;
+
   private static final PostgresChanges.ChangesQuery CHANGES = new PostgresChanges.ChangesQuery();
 
   private final PostgresSchema schema;
@@ -134,8 +140,7 @@ final class PostgresReads extends ServerReads {
   protected void beginSnapshot(Connection connection) throws SQLException {
     connection.setAutoCommit(false);
     try (Statement statement = connection.createStatement()) {
-      statement.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY");
-      statement.execute(PostgresDatabase.NO_LIMITS_IN_TRANSACTION);
+      statement.execute(schema.qualify(BEGIN_SNAPSHOT));
     }
   }
 

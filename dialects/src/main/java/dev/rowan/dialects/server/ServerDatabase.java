@@ -12,6 +12,7 @@ import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -467,8 +468,10 @@ public abstract class ServerDatabase {
   }
 
   private KineSummary readKine(Connection connection) throws SQLException, LogException {
-    try {
+    try (Statement statement = connection.createStatement()) {
       connection.setAutoCommit(false);
+      // At a stricter level, the table could appear empty during an online rebuild.
+      statement.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
       beginKine(connection);
       return KineSummary.read(connection, kineSql());
     } catch (SQLException e) {

@@ -147,7 +147,11 @@ public abstract class ServerReads {
   protected abstract Snapshot headOfAnyServer(Connection connection, @Nullable Long position)
       throws SQLException, LogException;
 
-  /** Starts a transaction in which all queries see the same snapshot. */
+  /**
+   * Starts a transaction in which all queries see the same snapshot. It must acquire shared locks
+   * on the tables before it takes the snapshot. Otherwise a tool such as pg_repack or gh-ost could
+   * replace a table with a copy whose rows are invisible to the snapshot.
+   */
   protected abstract void beginSnapshot(Connection connection) throws SQLException;
 
   protected abstract void endSnapshot(Connection connection) throws SQLException;

@@ -21,6 +21,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,6 +36,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Suite.Ci
 final class PostgresLogTest extends ServerLogContract {
+  private final Map<String, String> login = new HashMap<>(Server.login());
+
   PostgresLogTest() throws SQLException, LogException {
     super(Server.newStore());
   }
@@ -46,7 +49,7 @@ final class PostgresLogTest extends ServerLogContract {
 
   @Override
   protected ServerDatabase database(String name) {
-    return new PostgresDatabase(Server.host(), name, Server.login());
+    return new PostgresDatabase(Server.host(), name, login);
   }
 
   @Override
@@ -287,7 +290,10 @@ final class PostgresLogTest extends ServerLogContract {
     }
   }
 
-  /** At a stricter isolation level, the server rolls back the second of two concurrent appends. */
+  /**
+   * Behind a pooler, Rowan can't override the isolation level. At a stricter level, the server
+   * rolls back the second of two concurrent appends.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"repeatable read", "serializable"})
   void concurrentAppendsSucceedAtStricterIsolationLevels(String isolation) throws Exception {
@@ -295,6 +301,7 @@ final class PostgresLogTest extends ServerLogContract {
         database,
         "ALTER DATABASE %s SET default_transaction_isolation = '%s'"
             .formatted(database, isolation));
+    login.put(PostgresDatabase.POOLER, "true");
 
     raceInstances();
   }

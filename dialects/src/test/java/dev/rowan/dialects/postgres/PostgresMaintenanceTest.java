@@ -14,7 +14,6 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.server.ServerLogContract;
 import dev.rowan.harness.Suite;
 import java.sql.Connection;
-import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
@@ -106,7 +105,7 @@ final class PostgresMaintenanceTest {
       Batch batch = batches.next(batches.put("a", "1"));
       assertThatThrownBy(() -> log.append(batch)).isInstanceOf(LogException.UnknownOutcome.class);
 
-      await().until(() -> waitingSessions() == 0);
+      await().until(() -> Server.blockedSessions(database) == 0);
 
       holder.rollback();
       log.append(batch);
@@ -125,15 +124,7 @@ final class PostgresMaintenanceTest {
 
       assertThatThrownBy(opening::openLog).isInstanceOf(LogException.Unavailable.class);
 
-      await().until(() -> waitingSessions() == 0);
+      await().until(() -> Server.blockedSessions(database) == 0);
     }
-  }
-
-  private long waitingSessions() throws SQLException {
-    return Server.number(
-        "postgres",
-        "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND datname = '"
-            + database
-            + "'");
   }
 }

@@ -90,6 +90,14 @@ final class Server {
         "postgres", "SELECT count(*) FROM pg_stat_activity WHERE datname = '" + database + "'");
   }
 
+  static long blockedSessions(String database) throws SQLException {
+    return number(
+        "postgres",
+        "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND datname = '"
+            + database
+            + "'");
+  }
+
   /** Makes the server require a password from this user. Other users still log in without one. */
   static void askForPassword(String user) throws SQLException, IOException {
     try (Connection connection = connect("postgres");
