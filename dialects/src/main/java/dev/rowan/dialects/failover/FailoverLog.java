@@ -1,5 +1,6 @@
 package dev.rowan.dialects.failover;
 
+import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.SharedLog;
@@ -34,6 +35,15 @@ public interface FailoverLog extends RewindableLog, SharedLog {
    * {@link #inspect}.
    */
   void report(MetaRow row) throws LogException;
+
+  /**
+   * {@inheritDoc}
+   *
+   * <p>This log also recognizes a batch that other batches have followed. A conflict therefore
+   * proves that no earlier attempt appended the batch.
+   */
+  @Override
+  void append(Batch batch) throws LogException;
 
   /**
    * Appends batches in one transaction, preserving their positions and tokens.

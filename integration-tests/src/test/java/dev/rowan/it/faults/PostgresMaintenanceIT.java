@@ -19,8 +19,11 @@ import dev.rowan.proto.etcdserverpb.HashKVRequest;
 import dev.rowan.proto.etcdserverpb.HashKVResponse;
 import dev.rowan.proto.etcdserverpb.HashRequest;
 import dev.rowan.proto.etcdserverpb.StatusRequest;
+import java.sql.Connection;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -33,6 +36,7 @@ import org.junit.jupiter.api.Test;
 final class PostgresMaintenanceIT {
   private static final Duration WAIT_MAX = Duration.ofSeconds(30);
 
+  private final String database = PostgresServer.shared().newDatabase();
   private Server first;
   private Server second;
   private Client one;
@@ -40,7 +44,6 @@ final class PostgresMaintenanceIT {
 
   @BeforeEach
   void start() {
-    String database = PostgresServer.shared().newDatabase();
     first = Embedded.over(database, "--name=first");
     second = Embedded.over(database, "--name=second");
     one = first.client();
@@ -133,6 +136,28 @@ final class PostgresMaintenanceIT {
       assertThat(load.stop())
           .map(Write::outcome)
           .doesNotHaveAnyElementsOfTypes(Write.Unknown.class);
+    }
+  }
+
+  /** T-9. The trigger terminates every session that tries to store key a at revision 2. */
+  @Test
+  void writeSucceedsAfterLosingItsConnectionAndThenItsRevision() throws Exception {
+    try (Connection connection = PostgresServer.connect(database);
+        Statement statement = connection.createStatement()) {
+      statement.execute(
+          """
+          CREATE SEQUENCE attempts;
+          CREATE FUNCTION disconnect() RETURNS trigger LANGUAGE plpgsql AS
+            $$ BEGIN PERFORM nextval('attempts'), pg_terminate_backend(pg_backend_pid()); END $$;
+          CREATE TRIGGER disconnect BEFORE INSERT ON log FOR EACH ROW
+            WHEN (NEW.key = 'a' AND NEW.create_revision = 2) EXECUTE FUNCTION disconnect()
+          """);
+      CompletableFuture<Long> disconnected = CompletableFuture.supplyAsync(() -> put(one, "a"));
+      await().until(() -> statement.executeQuery("SELECT FROM attempts WHERE is_called").next());
+
+      assertThat(put(other, "b")).isEqualTo(2);
+
+      assertThat(disconnected.get()).isEqualTo(3);
     }
   }
 }

@@ -9,6 +9,7 @@ import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.SharedLog;
+import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.store.apply.Applier;
 import dev.rowan.store.apply.MirrorApplier;
 import dev.rowan.store.apply.PendingBatch;
@@ -414,13 +415,15 @@ final class BatchCommit {
         state.rollback();
         recovering = true;
         awaitRetry(e, waiting);
-      } catch (LogException.Unavailable | LogException.Full e) {
+      } catch (LogException.Unavailable | LogException.Full | LogException.Rejected e) {
         if (!unknown) {
           throw e;
         }
         awaitRetry(e, waiting);
       } catch (LogException.Conflict | LogException.Pruned e) {
-        if (unknown && !(recovering && e instanceof LogException.Conflict)) {
+        boolean notAppended =
+            e instanceof LogException.Conflict && revisionLog instanceof FailoverLog;
+        if (unknown && !notAppended) {
           outcomeLost(waiting);
         }
         throw e;
@@ -458,7 +461,7 @@ final class BatchCommit {
 
   /**
    * Fails the commands of a batch whose outcome can't be determined. Other instances have appended
-   * since, so the token in the log's head doesn't show whether this batch was committed (T-9).
+   * since, and the log no longer shows whether this batch was committed (T-9).
    */
   private static void outcomeLost(List<QueuedCommand<?>> waiting) {
     log.atWarn()

@@ -165,6 +165,20 @@ final class SequencerOutageTest {
     }
   }
 
+  /** A new primary with a lower packet limit can reject a batch that the former one committed. */
+  @Test
+  void rejectedRetryDoesNotProveThatWriteFailed() throws Exception {
+    try (RevisionLog log = Endpoint.parse("", directory).open(true);
+        Sequencer sequencer = sequencer(log)) {
+      thrown.add(new LogException.UnknownOutcome("expected by the test", new IOException()));
+      thrown.add(new LogException.Rejected("expected by the test", new IOException()));
+
+      put(sequencer);
+
+      assertThat(log.head().revision()).isEqualTo(2);
+    }
+  }
+
   @Test
   void readsAndRenewalsSucceedWhileDiskIsFull() throws Exception {
     try (RevisionLog log = Endpoint.parse("", directory).open(true);
