@@ -6,6 +6,7 @@ import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.backup.snapshot.RestoreTarget;
 import dev.rowan.backup.snapshot.SnapshotBucket;
+import dev.rowan.dialects.ContinuityCheck;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
@@ -53,8 +54,9 @@ public final class Copy {
       if (head == null) {
         throw new IllegalStateException("the scan did not report a head");
       }
+      reading.continuity.end(head.revision());
       return target.finish(head.revision(), head.compactRevision());
-    } catch (TargetWriteFailed e) {
+    } catch (Aborted e) {
       throw new CommandException(Restore.explain(e.why, to.toString()), e.why);
     } catch (LogException e) {
       throw new CommandException(Restore.explain(e, to.toString()), e);
@@ -64,15 +66,15 @@ public final class Copy {
   }
 
   /**
-   * Thrown to abort the scan of the source when writing to the target fails. It is unchecked
-   * because a scan visitor can't throw checked exceptions.
+   * Thrown to abort the scan of the source when a row can't be copied. It is unchecked because a
+   * scan visitor can't throw checked exceptions.
    */
-  private static final class TargetWriteFailed extends RuntimeException {
+  private static final class Aborted extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     private final LogException why;
 
-    private TargetWriteFailed(LogException why) {
+    private Aborted(LogException why) {
       super(why);
       this.why = why;
     }
@@ -83,6 +85,7 @@ public final class Copy {
     private final Progress progress;
     private @Nullable Head head;
     private long revision;
+    private ContinuityCheck continuity = new ContinuityCheck(1);
 
     private CopyVisitor(RestoreTarget target, Progress progress) {
       this.target = target;
@@ -93,6 +96,7 @@ public final class Copy {
     public boolean head(Head found) {
       head = found;
       revision = found.revision();
+      continuity = new ContinuityCheck(Math.max(1, found.compactRevision()));
       return true;
     }
 
@@ -105,21 +109,21 @@ public final class Copy {
 
     @Override
     public void row(LogRow row) {
+      unchecked(() -> continuity.next(row.id()));
       unchecked(() -> target.add(row));
       progress.at(row.revision(), revision);
     }
   }
 
-  /** An operation that writes to the target. */
-  private interface Write {
+  private interface Step {
     void run() throws LogException;
   }
 
-  private static void unchecked(Write write) {
+  private static void unchecked(Step step) {
     try {
-      write.run();
+      step.run();
     } catch (LogException e) {
-      throw new TargetWriteFailed(e);
+      throw new Aborted(e);
     }
   }
 }

@@ -22,6 +22,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class CopyTest {
   @TempDir Path directory;
@@ -136,5 +138,21 @@ class CopyTest {
           .hasMessageContaining("from.db");
     }
     assertThat(Files.exists(directory.resolve("to.db"))).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2, 3", "3, 2"})
+  void copyFailsIfRevisionIsMissing(long present, long missing) throws Exception {
+    Endpoint from = endpoint("from.db");
+    try (DatabaseLog log = from.open(false);
+        BulkLoad bulkLoad = log.beginBulkLoad()) {
+      bulkLoad.add(List.of(put(present, 0, "a", "1", 0)), List.of());
+      var _ = bulkLoad.finish(3, -1, 0);
+    }
+
+    assertThatThrownBy(() -> Copy.copy(from, endpoint("to.db"), null, (done, all) -> {}))
+        .isInstanceOf(CommandException.class)
+        .hasMessageContaining("revision " + missing + " is missing");
+    assertThat(content(endpoint("to.db"))).containsExactly(List.of(1L, -1L));
   }
 }
