@@ -54,8 +54,9 @@ final class PostgresCatalog implements Catalog {
           Table.of(HISTORY, "moment", "revision int8, time_ms int8", "moment_time"));
 
   /**
-   * Selects the name, kind, columns and indexes of each object. The query isn't limited to tables,
-   * because a table's name can also conflict with a view, sequence, index or type.
+   * Selects the name, kind, columns and indexes of each object, and whether its rows are hidden.
+   * The query isn't limited to tables, because a table's name can also conflict with a view,
+   * sequence, index or type.
    */
   private static final String OBJECTS =
       """
@@ -70,13 +71,15 @@ final class PostgresCatalog implements Catalog {
           WHERE a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped),
         ARRAY(SELECT x.relname::text
           FROM pg_catalog.pg_index i JOIN pg_catalog.pg_class x ON x.oid = i.indexrelid
-          WHERE i.indrelid = c.oid)
+          WHERE i.indrelid = c.oid),
+        %s
       FROM pg_catalog.pg_class c, place, wanted
       WHERE c.relnamespace = place.oid AND c.relname = wanted.name
       UNION ALL
-      SELECT t.typname, 'type', '{}', '{}' FROM pg_catalog.pg_type t, place, wanted
+      SELECT t.typname, 'type', '{}', '{}', false FROM pg_catalog.pg_type t, place, wanted
       WHERE t.typnamespace = place.oid AND t.typname = wanted.name AND t.typrelid = 0
-      """;
+      """
+          .formatted(RowSecurity.DENIES_ALL);
 
   private final PostgresSchema schema;
 
@@ -110,7 +113,12 @@ final class PostgresCatalog implements Catalog {
           ExistingObject object = new ExistingObject(result.getString(2));
           object.columns().addAll(List.of((String[]) result.getArray(3).getArray()));
           object.indexes().addAll(List.of((String[]) result.getArray(4).getArray()));
-          found.put(result.getString(1), object);
+          String name = result.getString(1);
+          if (result.getBoolean(5)
+              && TABLES.stream().anyMatch(table -> table.matches(name, object))) {
+            throw RowSecurity.hides(name);
+          }
+          found.put(name, object);
         }
       }
     }

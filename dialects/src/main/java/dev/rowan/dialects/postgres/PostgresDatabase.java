@@ -426,6 +426,7 @@ public final class PostgresDatabase extends ServerDatabase {
     PostgresSchema.setPath(connection, searchPath());
     try (Statement statement = connection.createStatement()) {
       statement.execute(NO_LIMITS_IN_TRANSACTION);
+      RowSecurity.checkKine(statement);
     }
   }
 

@@ -27,6 +27,11 @@ public interface Catalog {
     public static Table of(int version, String name, String columns, String... indexes) {
       return new Table(version, name, List.of(columns.split(", ")), List.of(indexes));
     }
+
+    /** Returns whether an object has this table's name and at least its columns. */
+    public boolean matches(String objectName, ExistingObject object) {
+      return name.equals(objectName) && object.columns().containsAll(columns);
+    }
   }
 
   /**

@@ -117,9 +117,7 @@ final class SchemaCheck {
   private int readVersion() throws SQLException {
     ExistingObject store = found.get(STORE);
     boolean own =
-        store != null
-            && tables(Schema.LOG).stream()
-                .anyMatch(t -> t.name().equals(STORE) && store.columns().containsAll(t.columns()));
+        store != null && tables(Schema.LOG).stream().anyMatch(t -> t.matches(STORE, store));
     if (!own) {
       return 0;
     }

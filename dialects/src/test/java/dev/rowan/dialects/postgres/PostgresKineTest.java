@@ -1,7 +1,9 @@
 package dev.rowan.dialects.postgres;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rowan.dialects.KineSummary;
 import dev.rowan.dialects.KineTableContract;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
@@ -49,5 +51,25 @@ final class PostgresKineTest extends KineTableContract {
     assertThatThrownBy(() -> new Endpoint.Postgres(Server.host(), database, login).findKine())
         .isInstanceOf(LogException.Unavailable.class)
         .hasMessageContaining("the user needs the SELECT privilege on the table kine");
+  }
+
+  @Test
+  void kineTableHiddenByRowSecurityIsReported() throws Exception {
+    Server.execute(database, table());
+    Server.execute(
+        database,
+        """
+        INSERT INTO kine (id, name, deleted) VALUES (7, '/a', 0);
+        CREATE ROLE %1$s LOGIN; GRANT SELECT ON kine TO %1$s;
+        ALTER TABLE kine ENABLE ROW LEVEL SECURITY
+        """
+            .formatted(database));
+    Endpoint kine = new Endpoint.Postgres(Server.host(), database, Map.of("user", database));
+
+    assertThatThrownBy(kine::findKine).hasMessageContaining("row-level security hides");
+    assertThatThrownBy(kine::openKine).hasMessageContaining("row-level security hides");
+
+    Server.execute(database, "CREATE POLICY everything ON kine USING (true)");
+    assertThat(kine.findKine()).isEqualTo(new KineSummary(7, 7));
   }
 }

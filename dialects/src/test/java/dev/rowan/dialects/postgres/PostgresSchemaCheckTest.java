@@ -1,13 +1,18 @@
 package dev.rowan.dialects.postgres;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rowan.dialects.server.SchemaCheckContract;
 import dev.rowan.dialects.server.ServerDatabase;
 import dev.rowan.harness.Suite;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Suite.Ci
 final class PostgresSchemaCheckTest extends SchemaCheckContract {
@@ -67,5 +72,27 @@ final class PostgresSchemaCheckTest extends SchemaCheckContract {
     execute("ALTER TABLE log ADD COLUMN written timestamptz DEFAULT now()");
 
     open();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"store", "log", "meta"})
+  void tableHiddenByRowSecurityIsRejected(String table) throws Exception {
+    open();
+    execute(
+        """
+        CREATE TABLE history (theirs int); ALTER TABLE history ENABLE ROW LEVEL SECURITY;
+        CREATE ROLE %1$s LOGIN; GRANT SELECT ON ALL TABLES IN SCHEMA public TO %1$s;
+        ALTER TABLE %2$s ENABLE ROW LEVEL SECURITY;
+        CREATE POLICY everything ON %2$s TO postgres USING (true)
+        """
+            .formatted(database, table));
+    var reader = new PostgresDatabase(Server.host(), database, Map.of("user", database));
+
+    String hidden = "row-level security hides the rows of the table " + table;
+    assertThatThrownBy(() -> reader.findStore(List.of())).hasMessageContaining(hidden);
+    assertThatThrownBy(reader::openLog).hasMessageContaining(hidden);
+
+    execute("ALTER POLICY everything ON " + table + " TO " + database);
+    reader.openLog().close();
   }
 }
