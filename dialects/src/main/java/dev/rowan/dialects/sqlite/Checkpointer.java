@@ -5,11 +5,11 @@ import dev.rowan.support.FileErrors;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
-import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -25,6 +25,9 @@ import org.slf4j.LoggerFactory;
  * <p>SQLite resets the WAL only after all of it has been copied. Under continuous writes, new pages
  * always arrive before that happens. So once only a few pages remain, the next commit copies them
  * itself.
+ *
+ * <p>If another program deletes the WAL, its commits would be lost when this process exits. The
+ * checkpointer therefore stops further writes, and copies the whole WAL, which it still has open.
  */
 final class Checkpointer implements AutoCloseable {
   /** The WAL size in pages (16 MB) that triggers a checkpoint. */
@@ -48,6 +51,7 @@ final class Checkpointer implements AutoCloseable {
   private final Connection connection;
   private final Statement statement;
   private final FileChannel data;
+  private final WalFiles walFiles;
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("rowan-checkpointer").daemon().factory());
@@ -56,6 +60,20 @@ final class Checkpointer implements AutoCloseable {
   private final AtomicBoolean idle = new AtomicBoolean();
   private final AtomicBoolean fewPagesRemain = new AtomicBoolean();
   private volatile @Nullable Exception syncFailure;
+  private volatile WalState walState = WalState.IN_PLACE;
+
+  /** Whether a reader that blocks checkpoints was reported. Used by the checkpointer's thread. */
+  private boolean readerReported;
+
+  private enum WalState {
+    IN_PLACE,
+    /** The WAL was deleted, and the writer hasn't stopped yet. */
+    DELETED,
+    /** Some commits of the deleted WAL can't be copied yet. */
+    UNSAVED,
+    /** All commits of the deleted WAL are in the database file. */
+    SAVED
+  }
 
   /**
    * The state of the WAL, in pages.
@@ -79,12 +97,15 @@ final class Checkpointer implements AutoCloseable {
     }
   }
 
-  private Checkpointer(DatabaseFile file, Connection connection, FileChannel data)
-      throws SQLException {
+  private Checkpointer(DatabaseFile file, Connection connection)
+      throws SQLException, IOException, LogException {
     this.file = file;
     this.connection = connection;
     this.statement = connection.createStatement();
-    this.data = data;
+    // After its first read, the connection keeps the WAL open and the database locked.
+    var _ = SqliteWriter.pragma(statement, "user_version");
+    this.walFiles = new WalFiles(file.path());
+    this.data = FileLock.lockDatabase(file.path());
   }
 
   /**
@@ -94,8 +115,10 @@ final class Checkpointer implements AutoCloseable {
   static Checkpointer start(DatabaseFile file) throws SQLException, LogException {
     Connection connection = file.config().createConnection("jdbc:sqlite:" + file.path());
     try {
-      FileChannel data = FileChannel.open(file.path(), StandardOpenOption.WRITE);
-      return new Checkpointer(file, connection, data);
+      return new Checkpointer(file, connection);
+    } catch (SQLException | LogException e) {
+      connection.close();
+      throw e;
     } catch (IOException e) {
       connection.close();
       throw new LogException.Unavailable(
@@ -127,7 +150,11 @@ final class Checkpointer implements AutoCloseable {
     scheduled.set(false);
     try {
       Wal wal = Wal.after(statement, "NOOP");
-      if (idle.getAndSet(false) || wal.pages() >= CHECKPOINT_PAGES) {
+      boolean deleted = walFiles.areDeleted();
+      if (deleted && walState == WalState.IN_PLACE) {
+        walState = WalState.DELETED;
+      }
+      if (idle.getAndSet(false) || deleted || wal.pages() >= CHECKPOINT_PAGES) {
         fewPagesRemain.set(copy(wal));
       }
     } catch (ClosedByInterruptException e) {
@@ -147,13 +174,62 @@ final class Checkpointer implements AutoCloseable {
       data.force(false);
     }
     if (copied.copied() < before.pages()) {
-      return false; // A reader's snapshot is blocking the rest of the checkpoint.
+      // A reader's snapshot is blocking the rest of the checkpoint.
+      if (copied.remaining() >= PAGES_MAX && !readerReported) {
+        readerReported = true;
+        log.atWarn()
+            .addKeyValue("file", file.path())
+            .log(
+                "a long read of the SQLite file keeps its write-ahead log growing: look for a"
+                    + " program with an open transaction, and never delete the log");
+      }
+      return false;
     }
+    readerReported = false;
     Wal after = Wal.after(statement, "NOOP");
     if (after.remaining() < FEW_PAGES || after.pages() >= PAGES_MAX) {
       return true;
     }
     return after.remaining() <= before.remaining() / 2 && copy(after);
+  }
+
+  /** Throws if the WAL was deleted, after trying to save its commits. Called before each write. */
+  void checkWalNotDeleted() throws LogException.Unavailable {
+    if (walState == WalState.IN_PLACE) {
+      return;
+    }
+    CompletableFuture.runAsync(this::saveWal, thread).join();
+    if (walState != WalState.IN_PLACE) {
+      String message = "the write-ahead log of " + file.path() + " was deleted or replaced";
+      throw new LogException.Unavailable(message, new IOException(message));
+    }
+  }
+
+  private void saveWal() {
+    if (!walFiles.areDeleted()) {
+      walState = WalState.IN_PLACE;
+      return;
+    }
+    WalState state = WalState.UNSAVED;
+    try {
+      // SQLite reports -1 pages if another program is running a checkpoint.
+      Wal wal = Wal.after(statement, "PASSIVE");
+      if (wal.pages() >= 0 && wal.remaining() == 0) {
+        state = WalState.SAVED;
+      }
+    } catch (SQLException e) {
+      failed(e);
+    }
+    if (state != walState) {
+      walState = state;
+      log.atError()
+          .addKeyValue("file", file.path())
+          .log(
+              state == WalState.SAVED
+                  ? "the write-ahead log was deleted; all commits are saved, so restart Rowan"
+                  : "the write-ahead log was deleted; don't stop Rowan yet, because it can save the"
+                      + " commits only once no other program reads the file and the disk has space");
+    }
   }
 
   /**

@@ -112,6 +112,7 @@ final class DatabaseFile implements AutoCloseable {
     try {
       Path path = realPath(name);
       NetworkFileSystem.warnIfRemote(path);
+      WalFiles.warnIfOutsideMount(path);
       FileLock lock = FileLock.take(path);
       try {
         DatabaseFile file = new DatabaseFile(path, lock, sync);
@@ -120,6 +121,8 @@ final class DatabaseFile implements AutoCloseable {
         if (SqliteFileCheck.check(path)) {
           file.create();
         }
+        // Detect another server before migrating. The checkpointer later holds this lock.
+        FileLock.lockDatabase(path).close();
         file.fileKey = key(path);
         return file;
       } catch (LogException | IOException e) {
@@ -155,7 +158,7 @@ final class DatabaseFile implements AutoCloseable {
     }
   }
 
-  private static @Nullable Object key(Path path) throws IOException {
+  static @Nullable Object key(Path path) throws IOException {
     return Files.readAttributes(path, BasicFileAttributes.class).fileKey();
   }
 

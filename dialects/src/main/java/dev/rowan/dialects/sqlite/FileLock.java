@@ -4,6 +4,7 @@ import dev.rowan.dialects.LogException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -34,6 +35,9 @@ final class FileLock implements AutoCloseable {
           StandardOpenOption.READ,
           StandardOpenOption.WRITE,
           LinkOption.NOFOLLOW_LINKS);
+
+  /** The offset of the byte that {@link #lockDatabase} locks. SQLite's own locks are at 1 GiB. */
+  private static final long LOCKED_BYTE = 1L << 62;
 
   private final Path database;
   private final FileChannel channel;
@@ -86,6 +90,27 @@ final class FileLock implements AutoCloseable {
       if (channel != null) {
         channel.close();
       }
+      throw e;
+    }
+  }
+
+  /**
+   * Opens and locks the database file itself. Unlike the lock file, this lock can't be deleted, and
+   * also applies to hard links and bind mounts. SQLite releases it when it closes the process's
+   * last connection to the database.
+   */
+  static FileChannel lockDatabase(Path database) throws LogException, IOException {
+    FileChannel channel = FileChannel.open(database, StandardOpenOption.WRITE);
+    try {
+      if (channel.tryLock(LOCKED_BYTE, 1, false) == null) {
+        throw inUse(database, "another process");
+      }
+      return channel;
+    } catch (OverlappingFileLockException e) {
+      channel.close();
+      throw inUse(database, "this process");
+    } catch (LogException | IOException e) {
+      channel.close();
       throw e;
     }
   }

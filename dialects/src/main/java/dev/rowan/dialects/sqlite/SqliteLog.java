@@ -236,10 +236,13 @@ public final class SqliteLog implements RewindableLog {
       if (before.token() == batch.token()) {
         return;
       }
-      if (before.position() != batch.expectedPosition() || !open.append(batch)) {
+      if (before.position() != batch.expectedPosition()) {
         throw new LogException.Conflict(
             "the head is at position %d, but the batch expects position %d"
                 .formatted(before.position(), batch.expectedPosition()));
+      }
+      if (!open.append(batch)) {
+        throw writes.changedByAnotherProgram();
       }
       writes.committed();
       writes.recordHead(before.after(batch));

@@ -49,6 +49,7 @@ final class SqliteWriter implements AutoCloseable {
 
   private final Connection connection;
   private final PreparedStatement moveHead;
+  private final PreparedStatement touchHead;
   private final PreparedStatement insertOne;
   private final PreparedStatement insertMany;
   private final PreparedStatement upsertMeta;
@@ -72,6 +73,9 @@ final class SqliteWriter implements AutoCloseable {
         connection.prepareStatement(
             "UPDATE head SET position = position + 1, revision = ?, compact_revision = ?, token = ?"
                 + " WHERE position = ?");
+    touchHead =
+        connection.prepareStatement(
+            "UPDATE head SET token = token WHERE position = ? AND token = ?");
     insertOne = connection.prepareStatement(insert(1));
     insertMany = connection.prepareStatement(insert(WIDTH));
     upsertMeta =
@@ -178,6 +182,13 @@ final class SqliteWriter implements AutoCloseable {
     } finally {
       connection.setAutoCommit(false);
     }
+  }
+
+  /** Starts a write transaction, and returns whether the file has the expected head. */
+  boolean beginAt(Head expected) throws SQLException {
+    touchHead.setLong(1, expected.position());
+    touchHead.setLong(2, expected.token());
+    return touchHead.executeUpdate() == 1;
   }
 
   /** Moves the head if it is at the expected position. Doesn't commit. */

@@ -1,5 +1,7 @@
 package dev.rowan.dialects.sqlite;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogMaintenance;
@@ -33,6 +35,12 @@ final class SqliteWrites implements AutoCloseable {
 
   private volatile @Nullable Head head;
 
+  /** The position of the last known head. Unlike the head, it is kept after an error. */
+  private long position;
+
+  /** Whether another program has changed the log, after which the file must not be written. */
+  private boolean changed;
+
   /** Whether the WAL may contain pages. */
   private boolean dirty = true;
 
@@ -50,7 +58,7 @@ final class SqliteWrites implements AutoCloseable {
 
   interface Step {
     /** Returns whether there is more to do. */
-    boolean with(SqliteWriter writer) throws SQLException;
+    boolean with(SqliteWriter writer) throws SQLException, LogException;
   }
 
   SqliteWrites(DatabaseFile file, Checkpointer checkpointer) {
@@ -72,7 +80,8 @@ final class SqliteWrites implements AutoCloseable {
   /**
    * Returns the write connection, opening it if necessary.
    *
-   * @throws LogException.Corrupt if an fsync has failed, after which the file must not be written
+   * @throws LogException.Corrupt if an fsync has failed or another program has changed the log,
+   *     after which the file must not be written
    */
   SqliteWriter writer() throws LogException {
     Exception failure = checkpointer.syncFailure();
@@ -85,12 +94,20 @@ final class SqliteWrites implements AutoCloseable {
               + "missing data",
           failure);
     }
+    if (changed) {
+      throw changedByAnotherProgram();
+    }
+    checkpointer.checkWalNotDeleted();
     SqliteWriter open = writer;
     if (open == null) {
       try {
         open = new SqliteWriter(file.openWriter(), file.hasHistory());
-        head = open.head();
+        Head found = open.head();
         writer = open;
+        if (found.position() < position) {
+          throw changedByAnotherProgram();
+        }
+        recordHead(found);
       } catch (SQLException e) {
         throw SqliteErrors.translate(e, "opening " + file.path());
       }
@@ -98,25 +115,48 @@ final class SqliteWrites implements AutoCloseable {
     return open;
   }
 
+  /**
+   * Stops all writes because the file's head isn't the one that this process committed. The file
+   * may now contain any store, so the checks at startup must decide how to continue.
+   */
+  LogException.Corrupt changedByAnotherProgram() {
+    changed = true;
+    discard();
+    return new LogException.Corrupt(
+        file.path()
+            + " was changed by another program, such as a restore, while Rowan was serving it."
+            + " Start Rowan again to serve its new contents",
+        null);
+  }
+
   /** Appends the batches of a quorum member, and commits. */
   void append(Write write) throws LogException {
-    var _ = commit("appending to ", once(write));
+    var _ =
+        commit(
+            "appending to ",
+            open -> {
+              write.with(open);
+              return false;
+            });
   }
 
   /**
-   * Runs and commits a write that isn't an append.
+   * Runs and commits a write that isn't an append. The same transaction checks the head, because
+   * rows that are obsolete now would be current in a restored backup.
    *
    * @param operation a description of the write for error messages, such as "pruning "
    */
   void write(String operation, Write write) throws LogException {
-    var _ = step(operation, once(write));
-  }
-
-  private static Step once(Write write) {
-    return open -> {
-      write.with(open);
-      return false;
-    };
+    var _ =
+        step(
+            operation,
+            open -> {
+              if (!open.beginAt(requireNonNull(head))) {
+                throw changedByAnotherProgram();
+              }
+              write.with(open);
+              return false;
+            });
   }
 
   /** Runs and commits one step of a longer operation. Returns whether there is more to do. */
@@ -142,6 +182,7 @@ final class SqliteWrites implements AutoCloseable {
   /** Records the new head after a commit. */
   void recordHead(Head to) {
     head = to;
+    position = to.position();
   }
 
   /** Checkpoints the rest of the WAL if only a few pages remain. Called after each commit. */

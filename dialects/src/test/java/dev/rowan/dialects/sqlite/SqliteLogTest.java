@@ -116,6 +116,27 @@ final class SqliteLogTest extends RevisionLogContract<DatabaseLog>
     log.append(batch);
   }
 
+  /** The row that was superseded is current again in the restored backup. */
+  @Test
+  void backupRestoredIntoOpenFileIsNotPruned() throws Exception {
+    Path backup = directory.resolve("backup.db");
+    LogRow old = batches.put("a", "1");
+    log.append(batches.next(old));
+    execute(file(), "backup to '" + backup + "'");
+    log.append(batches.next(batches.put("a", "2")));
+    long[] ids = {old.id()};
+
+    execute(file(), "restore from '" + backup + "'");
+
+    // The second attempt uses a new connection.
+    for (int attempt = 0; attempt < 2; attempt++) {
+      assertThatThrownBy(() -> log.prune(ids))
+          .isInstanceOf(LogException.Corrupt.class)
+          .hasMessageContaining("was changed by another program");
+    }
+    assertThat(log.rows(ids)).containsExactly(old);
+  }
+
   @Test
   void foreignDatabaseIsRejectedAndLeftUnchanged() throws Exception {
     Path foreign = directory.resolve("foreign.db");
