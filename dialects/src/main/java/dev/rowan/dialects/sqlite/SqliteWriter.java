@@ -61,6 +61,9 @@ final class SqliteWriter implements AutoCloseable {
   /** The writer of the history, or null if the store has no history tables. */
   private final @Nullable SqliteHistoryWriter history;
 
+  /** The token of the head that this connection last read or wrote, even without committing. */
+  private long lastToken;
+
   /**
    * Prepares the write statements.
    *
@@ -72,7 +75,7 @@ final class SqliteWriter implements AutoCloseable {
     moveHead =
         connection.prepareStatement(
             "UPDATE head SET position = position + 1, revision = ?, compact_revision = ?, token = ?"
-                + " WHERE position = ?");
+                + " WHERE position = ? AND token = ?");
     touchHead =
         connection.prepareStatement(
             "UPDATE head SET token = token WHERE position = ? AND token = ?");
@@ -191,14 +194,23 @@ final class SqliteWriter implements AutoCloseable {
     return touchHead.executeUpdate() == 1;
   }
 
-  /** Moves the head if it is at the expected position. Doesn't commit. */
+  /** Moves the head, unless another connection has changed it. Doesn't commit. */
   boolean moveHead(long revision, long compactRevision, long token, long expectedPosition)
       throws SQLException {
     moveHead.setLong(1, revision);
     moveHead.setLong(2, compactRevision);
     moveHead.setLong(3, token);
     moveHead.setLong(4, expectedPosition);
-    return moveHead.executeUpdate() == 1;
+    moveHead.setLong(5, lastToken);
+    if (moveHead.executeUpdate() != 1) {
+      return false;
+    }
+    lastToken = token;
+    return true;
+  }
+
+  long lastToken() {
+    return lastToken;
   }
 
   /** Inserts or updates meta rows without committing. */
@@ -310,6 +322,7 @@ final class SqliteWriter implements AutoCloseable {
     try (Statement statement = connection.createStatement()) {
       Head head = SqliteReader.head(statement);
       connection.rollback();
+      lastToken = head.token();
       return head;
     }
   }

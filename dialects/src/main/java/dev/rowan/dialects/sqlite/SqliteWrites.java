@@ -35,8 +35,11 @@ final class SqliteWrites implements AutoCloseable {
 
   private volatile @Nullable Head head;
 
-  /** The position of the last known head. Unlike the head, it is kept after an error. */
-  private long position;
+  /** The last known head. Unlike {@link #head}, it is kept after an error. */
+  private @Nullable Head known;
+
+  /** The last token that a closed connection wrote. Its commit may have succeeded. */
+  private long attemptedToken;
 
   /** Whether another program has changed the log, after which the file must not be written. */
   private boolean changed;
@@ -104,7 +107,7 @@ final class SqliteWrites implements AutoCloseable {
         open = new SqliteWriter(file.openWriter(), file.hasHistory());
         Head found = open.head();
         writer = open;
-        if (found.position() < position) {
+        if (known != null && found.token() != known.token() && found.token() != attemptedToken) {
           throw changedByAnotherProgram();
         }
         recordHead(found);
@@ -182,7 +185,7 @@ final class SqliteWrites implements AutoCloseable {
   /** Records the new head after a commit. */
   void recordHead(Head to) {
     head = to;
-    position = to.position();
+    known = to;
   }
 
   /** Checkpoints the rest of the WAL if only a few pages remain. Called after each commit. */
@@ -231,6 +234,7 @@ final class SqliteWrites implements AutoCloseable {
     SqliteWriter discarded = writer;
     writer = null;
     if (discarded != null) {
+      attemptedToken = discarded.lastToken();
       discarded.close();
     }
   }

@@ -128,13 +128,36 @@ final class SqliteLogTest extends RevisionLogContract<DatabaseLog>
 
     execute(file(), "restore from '" + backup + "'");
 
-    // The second attempt uses a new connection.
+    // The refusal is permanent.
     for (int attempt = 0; attempt < 2; attempt++) {
       assertThatThrownBy(() -> log.prune(ids))
           .isInstanceOf(LogException.Corrupt.class)
           .hasMessageContaining("was changed by another program");
     }
     assertThat(log.rows(ids)).containsExactly(old);
+  }
+
+  @Test
+  void appendFailsAfterRestoreOfAnotherStoreAtSamePosition() throws Exception {
+    log.append(batches.next(batches.put("a", "1")));
+
+    execute(file(), "UPDATE head SET token = token + 1000");
+
+    assertThatThrownBy(() -> log.append(batches.next(batches.put("a", "2"))))
+        .isInstanceOf(LogException.Corrupt.class)
+        .hasMessageContaining("was changed by another program");
+  }
+
+  @Test
+  void reopenedWriterRefusesHeadThatItDidNotWrite() throws Exception {
+    // An abandoned bulk load closes the write connection, as an error does.
+    log.beginBulkLoad().close();
+
+    execute(file(), "UPDATE head SET position = position + 5, token = token + 1000");
+
+    assertThatThrownBy(() -> log.prune(new long[] {batches.put("a", "1").id()}))
+        .isInstanceOf(LogException.Corrupt.class)
+        .hasMessageContaining("was changed by another program");
   }
 
   @Test
