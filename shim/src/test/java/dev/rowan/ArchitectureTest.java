@@ -535,6 +535,8 @@ class ArchitectureTest {
         .and()
         .doNotHaveSimpleName("Checkpointer")
         .and()
+        .doNotHaveSimpleName("LogOutput")
+        .and()
         .doNotHaveFullyQualifiedName("dev.rowan.mirror.source.Source")
         .should()
         .callCodeUnitWhere(describe("a thread is made", ArchitectureTest::makesThread))

@@ -3,7 +3,6 @@ package dev.rowan.telemetry.logging;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
-import ch.qos.logback.core.encoder.EncoderBase;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -18,9 +17,7 @@ import org.slf4j.event.KeyValuePair;
  * Formats each log event as one line: either text, or a JSON object with zap's standard keys and
  * the event's key-value pairs. Thread-safe.
  */
-final class LogLines extends EncoderBase<ILoggingEvent> {
-  private static final byte[] NOTHING = {};
-
+final class LogLines {
   /**
    * The prefix to strip from logger names. Log filters expect short names, without {@code
    * dev.rowan} and the top-level package.
@@ -41,18 +38,7 @@ final class LogLines extends EncoderBase<ILoggingEvent> {
     this.json = json;
   }
 
-  @Override
-  public byte[] headerBytes() {
-    return NOTHING;
-  }
-
-  @Override
-  public byte[] footerBytes() {
-    return NOTHING;
-  }
-
-  @Override
-  public byte[] encode(ILoggingEvent event) {
+  byte[] encode(ILoggingEvent event) {
     var line = new StringBuilder(160);
     if (json) {
       appendJson(line, event);

@@ -4,9 +4,6 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.ConsoleAppender;
-import ch.qos.logback.core.FileAppender;
-import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.joran.spi.ConsoleTarget;
@@ -15,6 +12,7 @@ import ch.qos.logback.core.spi.FilterReply;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.support.FileErrors;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -101,7 +99,7 @@ public final class Logging {
     return one.isGreaterOrEqual(other) ? one : other;
   }
 
-  /** Flushes and closes the outputs. Anything logged afterwards is lost. */
+  /** Waits briefly for queued lines. Anything logged afterwards is lost. */
   public static void close() {
     CONTEXT.stop();
   }
@@ -120,20 +118,17 @@ public final class Logging {
     };
   }
 
-  private static OutputStreamAppender<ILoggingEvent> appender(
-      String output, boolean json, boolean fatalOnly) throws StartException {
-    OutputStreamAppender<ILoggingEvent> appender =
+  private static LogOutput appender(String output, boolean json, boolean fatalOnly)
+      throws StartException {
+    OutputStream stream =
         switch (output) {
-          case "stderr" -> console(ConsoleTarget.SystemErr);
-          case "stdout" -> console(ConsoleTarget.SystemOut);
+          case "stderr" -> ConsoleTarget.SystemErr.getStream();
+          case "stdout" -> ConsoleTarget.SystemOut.getStream();
           default -> file(output);
         };
-    var lines = new LogLines(json);
-    lines.setContext(CONTEXT);
-    lines.start();
+    var appender = new LogOutput(stream, new LogLines(json));
     appender.setName(output);
     appender.setContext(CONTEXT);
-    appender.setEncoder(lines);
     if (fatalOnly) {
       appender.addFilter(new FatalOnly());
     }
@@ -141,25 +136,16 @@ public final class Logging {
     return appender;
   }
 
-  private static OutputStreamAppender<ILoggingEvent> console(ConsoleTarget target) {
-    var console = new ConsoleAppender<ILoggingEvent>();
-    console.setTarget(target.getName());
-    return console;
-  }
-
-  private static OutputStreamAppender<ILoggingEvent> file(String output) throws StartException {
+  private static OutputStream file(String output) throws StartException {
     try {
-      Files.newOutputStream(Path.of(output), StandardOpenOption.CREATE, StandardOpenOption.APPEND)
-          .close();
+      return Files.newOutputStream(
+          Path.of(output), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     } catch (IOException | RuntimeException e) {
       String reason =
           e instanceof IOException failure ? FileErrors.reason(failure) : e.getMessage();
       throw new StartException(
           "--log-outputs: cannot write the log to " + output + ": " + reason, e);
     }
-    var file = new FileAppender<ILoggingEvent>();
-    file.setFile(output);
-    return file;
   }
 
   /**
