@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 final class FaultyLink {
+  static final int LARGE_BYTES = 600;
+
   private final Faults faults;
   private final Runnable crash;
   private final Runnable stall;
@@ -140,6 +142,7 @@ final class FaultyLink {
     private final URI member;
     private final boolean watches;
     private boolean cancelled;
+    private volatile boolean blocked;
 
     Sent(ClientCall<Q, R> call, Faults.Kind fault, URI member, boolean watches) {
       super(call);
@@ -156,6 +159,16 @@ final class FaultyLink {
           new SimpleForwardingClientCallListener<>(listener) {
             @Override
             public void onMessage(R message) {
+              if (member.equals(simulation.losesLargeMessages)
+                  && ((Message) message).getSerializedSize() >= LARGE_BYTES) {
+                blocked = true;
+                if (!watches) {
+                  cancel("timed out", null);
+                }
+              }
+              if (blocked) {
+                return;
+              }
               if (message instanceof WatchResponse) {
                 Faults.delay(simulation.latency, faults.eventMillisMax);
               }
@@ -175,6 +188,10 @@ final class FaultyLink {
               open.remove(Sent.this);
               if (fault == Faults.Kind.CRASH_AFTER) {
                 crash.run();
+              }
+              if (blocked) {
+                super.onClose(Status.DEADLINE_EXCEEDED, trailers);
+                return;
               }
               boolean lost = losesResponse || status.getCode() == Status.Code.CANCELLED;
               super.onClose(lost ? Status.UNAVAILABLE.withDescription("lost") : status, trailers);

@@ -178,7 +178,7 @@ final class SimulatedOperator {
     }
   }
 
-  private void compact(KVGrpc.KVBlockingStub kv, long revision) {
+  void compact(KVGrpc.KVBlockingStub kv, long revision) {
     simulation.await("the record of the events", () -> recorded.containsKey(revision));
     long before = compactRevision;
     compactRevision = revision;

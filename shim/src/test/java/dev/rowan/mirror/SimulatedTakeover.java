@@ -71,6 +71,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One simulation run, with a source, one or two instances of a mirror, and clients that use all of
@@ -111,6 +112,12 @@ final class SimulatedTakeover implements AutoCloseable {
    */
   final ReadWriteLock directCalls = new ReentrantReadWriteLock();
 
+  /**
+   * The member whose large messages are lost, as on a route with a wrong MTU. It still responds to
+   * probes.
+   */
+  volatile @Nullable URI losesLargeMessages;
+
   volatile boolean sourceLost;
   volatile boolean ended;
 
@@ -122,7 +129,7 @@ final class SimulatedTakeover implements AutoCloseable {
 
   private final Set<String> coverage;
   private final InitialCopy first;
-  private final SimulatedOperator operator;
+  final SimulatedOperator operator;
 
   /**
    * The latency of each message from the source, and the bandwidth of its link in bytes per second.

@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.harness.Seed;
 import dev.rowan.harness.Suite;
+import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.rowanpb.Ownership.Phase;
 import dev.rowan.proto.rowanpb.SwitchRequest.Action;
 import dev.rowan.proto.rowanpb.TakeoverGrpc;
+import dev.rowan.store.commit.SmallStore;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
@@ -23,6 +26,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Runs seeded simulations of writes, leases, compactions, dropped connections, switches, rollbacks
@@ -115,5 +119,48 @@ class TakeoverSimulationTest {
     } catch (Exception | Error e) {
       failures.add(new AssertionError(Seed.option(seed) + " -Drowan.takeover.histories=1", e));
     }
+  }
+
+  /** The first large message that a restarted mirror needs. */
+  enum Transfer {
+    LATEST_CHANGE,
+    EVENT,
+    SNAPSHOT
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void mirrorLeavesMemberThatRespondsToProbesButDeliversNoData(Transfer lost) throws Exception {
+    try (var simulation =
+        new SimulatedTakeover(Seed.get(), directory, ConcurrentHashMap.newKeySet())) {
+      var direct = KVGrpc.newBlockingStub(simulation.source().client);
+      var small = SmallStore.request("key", "").build();
+      var large = SmallStore.request("key", "x".repeat(FaultyLink.LARGE_BYTES)).build();
+      var _ = direct.put(lost == Transfer.LATEST_CHANGE ? large : small);
+      awaitCatchUp(simulation, Duration.ZERO);
+      simulation.instances().forEach(SimulatedInstance::crash);
+      var _ = direct.put(large);
+      long revision = direct.put(small).getHeader().getRevision();
+      if (lost == Transfer.SNAPSHOT) {
+        simulation.operator.compact(direct, revision);
+      }
+
+      simulation.losesLargeMessages = SimulatedTakeover.url(0);
+      simulation.recover();
+
+      awaitCatchUp(simulation, Duration.ofMillis(250));
+    }
+  }
+
+  /** Waits until all instances have the source's revision, skipping time at each check. */
+  private static void awaitCatchUp(SimulatedTakeover simulation, Duration skipped) {
+    long revision = simulation.source().store.view().revision();
+    simulation.await(
+        "the source's revision",
+        () -> {
+          simulation.clock.advance(skipped);
+          return simulation.instances().stream()
+              .allMatch(each -> each.served.store.view().revision() == revision);
+        });
   }
 }

@@ -171,6 +171,12 @@ public final class EventCopier implements AutoCloseable {
       } else if (isStalled(open, ownership)) {
         stalledWatches = Math.min(stalledWatches + 1, Byte.SIZE);
         close();
+        if (watchedWith != null && watchedWith == source.chosen()) {
+          log.atWarn()
+              .addKeyValue("url", watchedWith)
+              .log("a member of the source responds, but delivers no events");
+          source.transferFailed(watchedWith, ownership);
+        }
       }
       return events;
     } catch (SourceWatch.Compacted e) {

@@ -135,6 +135,9 @@ public final class Recopy {
           .addKeyValue("error", e.getMessage())
           .addKeyValue("pauseSeconds", pause.toSeconds())
           .log("copying the source again failed; it is retried");
+      if (e instanceof CommandException) {
+        source.transferFailed(inUse, ownership);
+      }
       return null;
     } catch (SnapshotDelta.Diverged e) {
       throw restored(String.valueOf(e.getMessage()));

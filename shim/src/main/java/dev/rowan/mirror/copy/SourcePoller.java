@@ -14,6 +14,7 @@ import dev.rowan.store.host.TimedCall;
 import dev.rowan.store.model.MirrorRows;
 import dev.rowan.store.request.LinearizableRead;
 import dev.rowan.store.request.WaitingRead;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -214,7 +215,12 @@ public final class SourcePoller {
       member = source.candidate(ownership, atMost);
       return pollPosition(member, atMost, ownership);
     } catch (StatusRuntimeException | SourceLostException e) {
-      if (member != null) {
+      // A snapshot download can itself delay the polls, and a change of member would abort it.
+      if (member != null
+          && Status.fromThrowable(e).getCode() == Status.Code.DEADLINE_EXCEEDED
+          && !MirrorRows.isSourceCompactedPastMirror(ownership)) {
+        source.avoid(member);
+      } else if (member != null) {
         source.failed(member);
       }
       throw e;

@@ -26,14 +26,14 @@ import org.slf4j.LoggerFactory;
 /**
  * Tracks the members of the source, and chooses the one to use. Writes are sent to a member only
  * after a response has shown that it belongs to the expected cluster. Thread-safe; only {@link
- * #candidate} may block.
+ * #candidate} and {@link #transferFailed} may block.
  */
 public final class Source implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Source.class);
 
   /**
-   * Members at the configured URLs are probed first. Members known only from the source's member
-   * list are probed after a delay, which is the response timeout divided by this number.
+   * Each group of URLs is probed before the next one, with a head start of the response timeout
+   * divided by this number.
    */
   private static final int HEAD_START_DIVISOR = 6;
 
@@ -66,6 +66,9 @@ public final class Source implements AutoCloseable {
    * member is verified.
    */
   private volatile @Nullable Choice former;
+
+  /** The URL that comes last when the next member is chosen, or null if there is none. */
+  private volatile @Nullable URI avoided;
 
   private final AtomicBoolean searching = new AtomicBoolean();
   private boolean closed;
@@ -116,8 +119,9 @@ public final class Source implements AutoCloseable {
     if (last != null && last.configured.equals(urls.configured()) && last.clusterId == clusterId) {
       return last.member;
     }
-    SourceClient member = firstServing(urls, clusterId, atMost);
+    SourceClient member = firstServing(urls, avoided, clusterId, atMost);
     synchronized (this) {
+      avoided = null;
       drop(choice);
       if (closed) {
         member.close();
@@ -129,24 +133,24 @@ public final class Source implements AutoCloseable {
   }
 
   /**
-   * Probes all members concurrently, so that dead members cause no delay. Members at the configured
-   * URLs get a head start over discovered ones.
+   * Probes all members concurrently, so that dead members cause no delay. Preferred members get a
+   * head start.
    */
-  private SourceClient firstServing(SourceUrls urls, long clusterId, Duration atMost)
+  private SourceClient firstServing(
+      SourceUrls urls, @Nullable URI last, long clusterId, Duration atMost)
       throws InterruptedException {
     BlockingQueue<Probed> ended = new LinkedBlockingQueue<>();
     List<SourceClient> asked = new ArrayList<>();
     List<Probed> failed = new ArrayList<>();
-    Deque<URI> unasked = new ArrayDeque<>(urls.discovered());
+    Deque<List<URI>> unasked = new ArrayDeque<>(urls.byPreference(last));
     try {
-      urls.configured().forEach(url -> asked.add(probe(url, clusterId, atMost, ended)));
       while (failed.size() < asked.size() || !unasked.isEmpty()) {
         long waitNanos =
             failed.size() < asked.size() ? answerMax.toNanos() / HEAD_START_DIVISOR : 0;
         Probed probed = ended.poll(waitNanos, TimeUnit.NANOSECONDS);
         if (probed == null) {
-          while (!unasked.isEmpty()) {
-            asked.add(probe(unasked.remove(), clusterId, atMost, ended));
+          if (!unasked.isEmpty()) {
+            unasked.remove().forEach(url -> asked.add(probe(url, clusterId, atMost, ended)));
           }
         } else if (probed.failure == null) {
           asked.remove(probed.member);
@@ -219,6 +223,31 @@ public final class Source implements AutoCloseable {
     }
   }
 
+  /**
+   * Stops using a member like {@link #failed}, and prefers any other member as its successor. A
+   * member that delivers no data can still respond to probes, for example if its route loses large
+   * packets, so it would otherwise be chosen again.
+   */
+  public synchronized void avoid(SourceClient member) {
+    if (chosen() == member) {
+      avoided = member.etcd.endpoint();
+      drop(choice);
+    }
+  }
+
+  /** Leaves a member that didn't deliver events or a snapshot, if another member responds. */
+  public void transferFailed(SourceClient member, Ownership ownership) throws InterruptedException {
+    URI url = member.etcd.endpoint();
+    try (SourceClient found =
+        firstServing(urls(ownership), url, ownership.getSourceClusterId(), answerMax)) {
+      if (!found.etcd.endpoint().equals(url)) {
+        avoid(member);
+      }
+    } catch (StatusRuntimeException | SourceLostException e) {
+      log.debug("no other member of the source responds", e);
+    }
+  }
+
   private void drop(@Nullable Choice last) {
     choice = null;
     if (last != null && last.verified) {
@@ -286,7 +315,7 @@ public final class Source implements AutoCloseable {
 
   private void search(SourceClient member, Ownership ownership) {
     try {
-      firstServing(urls(ownership), ownership.getSourceClusterId(), answerMax).close();
+      firstServing(urls(ownership), null, ownership.getSourceClusterId(), answerMax).close();
       log.atInfo().addKeyValue("url", member).log("new connections to this member are failing");
       failed(member);
     } catch (StatusRuntimeException | SourceLostException | InterruptedException e) {

@@ -6,7 +6,9 @@ import java.net.InetAddress;
 import java.net.URI;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The client URLs of the source, both configured and discovered.
@@ -19,11 +21,27 @@ public record SourceUrls(List<URI> configured, List<SourceMember> members) {
    * Returns the URLs that members advertise in addition to the configured ones. Plaintext URLs are
    * included only if a configured URL is plaintext too.
    */
-  List<URI> discovered() {
+  private List<URI> discovered() {
     boolean allowsPlain = configured.stream().anyMatch(url -> url.getScheme().equals("http"));
     return advertised().stream()
         .filter(url -> allowsPlain || url.getScheme().equals("https"))
         .filter(url -> !configured.contains(url))
+        .toList();
+  }
+
+  /**
+   * Returns the URLs in nonempty groups: the configured ones, the discovered ones, and finally the
+   * one to avoid.
+   */
+  List<List<URI>> byPreference(@Nullable URI avoided) {
+    List<URI> discovered = discovered();
+    Predicate<URI> isAvoided = url -> url.equals(avoided);
+    return Stream.of(
+            configured.stream().filter(isAvoided.negate()),
+            discovered.stream().filter(isAvoided.negate()),
+            Stream.concat(configured.stream(), discovered.stream()).filter(isAvoided))
+        .map(Stream::toList)
+        .filter(group -> !group.isEmpty())
         .toList();
   }
 
