@@ -54,6 +54,9 @@ public interface Cluster {
     return false;
   }
 
+  /** Reports that this process is failing to read what others have appended. Doesn't block. */
+  default void fellBehind() {}
+
   /**
    * Removes this process from the list of live instances, ignoring any failure. This method blocks.
    */

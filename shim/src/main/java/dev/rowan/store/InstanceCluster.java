@@ -190,6 +190,11 @@ public final class InstanceCluster implements Cluster {
   }
 
   @Override
+  public void fellBehind() {
+    instances().stepDown();
+  }
+
+  @Override
   public void leave() {
     instances().leave();
   }
@@ -216,8 +221,8 @@ public final class InstanceCluster implements Cluster {
 
   /**
    * Leadership among the instances that share a database. The instance that joined first is the
-   * leader until it exits. Everything that an instance has read from the log is committed and
-   * applied.
+   * leader until it exits or steps down. Everything that an instance has read from the log is
+   * committed and applied.
    */
   private static final class InstanceLeadership implements Leadership {
     /** There is always a leader, and leader changes aren't counted. */

@@ -9,6 +9,7 @@ import dev.rowan.store.host.Clock;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,8 +22,8 @@ import org.slf4j.LoggerFactory;
  * <p>The instance that joined first is the leader. It performs the tasks that only one instance
  * needs to run: revoking expired leases, pruning and automatic compaction. For a few seconds after
  * an instance dies or is paused, there may be two leaders or none. These tasks must therefore be
- * safe to run on two instances. If the leader doesn't run them, the other instances do so after a
- * delay.
+ * safe to run on two instances. If the leader doesn't revoke or prune, the other instances do so
+ * after a delay.
  */
 final class Instances implements Failover.Peers {
   /**
@@ -77,6 +78,8 @@ final class Instances implements Failover.Peers {
    * instance dead.
    */
   private volatile boolean stalled;
+
+  private final AtomicBoolean stepDownRequested = new AtomicBoolean();
 
   /** Whether this instance has left the cluster. */
   @GuardedBy("this")
@@ -145,6 +148,13 @@ final class Instances implements Failover.Peers {
   @GuardedBy("this")
   private void announce() {
     try {
+      if (stepDownRequested.getAndSet(false)
+          && revisionLog != null
+          && leads()
+          && !isOnlyInstance()) {
+        log.warn("this leader cannot read the other instances' writes, so it steps down");
+        revisionLog.leave(self());
+      }
       liveInstances = revisionLog == null ? List.of(self()) : revisionLog.announce(self());
       failure = null;
       announcedNanos = clock.nanoTime();
@@ -165,6 +175,14 @@ final class Instances implements Failover.Peers {
             .log("the database commits nothing, so this instance is not ready");
       }
     }
+  }
+
+  /**
+   * Makes a leader join again with its next heartbeat, so that another instance leads. Heartbeats
+   * alone don't show that an instance can still back up and compact the store.
+   */
+  void stepDown() {
+    stepDownRequested.set(true);
   }
 
   /** Sends a heartbeat, and returns false if it failed. Blocks on the database. */

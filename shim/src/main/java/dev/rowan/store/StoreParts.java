@@ -194,7 +194,7 @@ final class StoreParts {
         log instanceof SharedLog shared
             ? new Sharing(
                 new ReadGate(index, sequencer, timeout, host),
-                new LogPoller(shared, index, sequencer, host))
+                new LogPoller(shared, index, sequencer, host, cluster::fellBehind))
             : null;
     // The memory limit for watch events is half the limit for other responses, because encoding an
     // event copies its value.

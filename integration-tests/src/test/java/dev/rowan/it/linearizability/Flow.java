@@ -8,6 +8,8 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /** One direction of a network link. Forwards, delays or drops bytes. Thread-safe. */
 final class Flow {
+  static final int LARGE_BYTES = 4_000;
+
   /** The added latency, which is longer than a commit and much shorter than the request timeout. */
   private static final Duration LATENCY = Duration.ofMillis(100);
 
@@ -28,6 +30,8 @@ final class Flow {
     DELAY,
     /** Holds bytes back, as when packets are lost and retransmitted. */
     HOLD,
+    /** Holds back large chunks only, as on a route with a wrong MTU. */
+    HOLD_LARGE,
     /** Drops the next chunk of bytes, and closes the connection. */
     LOSE,
     /** Forwards half of the next chunk of bytes, then closes the connection. */
@@ -74,11 +78,11 @@ final class Flow {
       } else if (mode == Mode.FLAKY && RANDOM.nextInt(4) == 0) {
         delay(Duration.ofMillis(RANDOM.nextInt(FLAKY_LATENCY_MILLIS_MAX)));
       }
-      while (mode == Mode.HOLD && !closed) {
+      while ((mode == Mode.HOLD || (mode == Mode.HOLD_LARGE && length >= LARGE_BYTES)) && !closed) {
         changed.await();
       }
       return switch (mode) {
-        case PASS, DELAY, HOLD -> length;
+        case PASS, DELAY, HOLD, HOLD_LARGE -> length;
         case LOSE -> 0;
         case HALVE -> length / 2;
         case FLAKY -> RANDOM.nextInt(50) == 0 ? length / 2 : length;

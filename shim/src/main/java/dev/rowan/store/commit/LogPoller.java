@@ -40,12 +40,21 @@ public final class LogPoller implements AutoCloseable {
    */
   private static final int PAUSE_DIVISOR = 20;
 
+  /** How long an instance may be behind the log without advancing before it counts as stuck. */
+  private static final Duration STUCK_AFTER = Duration.ofSeconds(15);
+
   private final SharedLog revisionLog;
   private final KeyIndex index;
   private final Sequencer sequencer;
   private final Consumer<Throwable> fatal;
   private final Thread thread;
   private final Clock clock;
+  private final Runnable stuck;
+
+  /** The position at which this instance fell behind, or -1 if it is up to date. */
+  private long behindAt = -1;
+
+  private long behindNanos;
   private long foundNanos;
   private long notifiedNanos;
   private volatile long notified;
@@ -56,8 +65,12 @@ public final class LogPoller implements AutoCloseable {
   /**
    * Creates a poller without starting it. An unexpected exception in the poller is fatal to the
    * store, because watchers would stop receiving events.
+   *
+   * @param stuck called periodically while this instance fails to read the appends of the others
    */
-  public LogPoller(SharedLog revisionLog, KeyIndex index, Sequencer sequencer, Host host) {
+  public LogPoller(
+      SharedLog revisionLog, KeyIndex index, Sequencer sequencer, Host host, Runnable stuck) {
+    this.stuck = stuck;
     this.clock = host.clock();
     foundNanos = clock.nanoTime();
     notifiedNanos = foundNanos - PAUSE_MAX.toNanos();
@@ -82,6 +95,7 @@ public final class LogPoller implements AutoCloseable {
           sequencer.grace().headReceived();
           notifiedNanos = clock.nanoTime();
           notified = position;
+          checkProgress(position);
           startCatchUp();
         }
       }
@@ -105,6 +119,7 @@ public final class LogPoller implements AutoCloseable {
       sequencer.grace().headRequested();
       long position = sequencer.positionToReach();
       sequencer.grace().headReceived();
+      checkProgress(position);
       if (position > index.view().position()) {
         // Queue at most one sync. Otherwise, syncs would pile up ahead of the writes during a long
         // recovery.
@@ -119,6 +134,20 @@ public final class LogPoller implements AutoCloseable {
       }
     } catch (LogException e) {
       log.atDebug().addKeyValue("error", e.getMessage()).log("cannot read the head of the log");
+    }
+  }
+
+  private void checkProgress(long logPosition) {
+    long own = index.view().position();
+    // A log that has diverged stops all instances alike, until they have recovered.
+    if (logPosition <= own || logPosition == Long.MAX_VALUE) {
+      behindAt = -1;
+    } else if (behindAt != own) {
+      behindAt = own;
+      behindNanos = clock.nanoTime();
+    } else if (clock.since(behindNanos).compareTo(STUCK_AFTER) >= 0) {
+      behindAt = -1;
+      stuck.run();
     }
   }
 
