@@ -509,11 +509,6 @@ public final class Store implements AutoCloseable {
     return parts.size.bytesInUse();
   }
 
-  /** Returns whether 80% of the quota is in use. */
-  public boolean isNearQuota() {
-    return parts.quota.isNearlyFull();
-  }
-
   /**
    * Lists the resources under a prefix, with the space that they use. Only resources that the
    * caller may read are included.

@@ -318,6 +318,9 @@ final class StoreParts {
             if (size.isDue()) {
               measure.start();
             }
+            if (quota.needsPruning(state.index().view().bytes().reclaimable())) {
+              pruner.shortenHolds();
+            }
           }
         });
     var expiry =

@@ -327,16 +327,6 @@ final class Archiver {
     }
   }
 
-  /**
-   * Stops the backup from holding back pruning if the store is close to its quota. Never blocks.
-   */
-  void yieldToQuota() {
-    GenerationWriter writer = newest;
-    if (writer != null && store.isNearQuota()) {
-      writer.shortenHold();
-    }
-  }
-
   /** Runs any long-running tasks that are due. */
   void maintainGenerations() {
     if (!runReportingFailure(BackupTask.SNAPSHOT, fence::begin)) {

@@ -29,8 +29,6 @@ public final class Backups implements AutoCloseable {
    */
   private static final Duration MAINTENANCE_PERIOD = Duration.ofSeconds(1);
 
-  private static final Duration QUOTA_PERIOD = Duration.ofSeconds(5);
-
   /** How long startup waits to find out whether the archive is ahead of the store. */
   private static final Duration EXAMINE_MAX = Duration.ofSeconds(3);
 
@@ -84,7 +82,6 @@ public final class Backups implements AutoCloseable {
     }
     Backups backups = new Backups(store, WriterRole.of(store, endpoint, forced), config, host);
     backups.status().register(host.metrics().register(), config);
-    store.scheduler().every(QUOTA_PERIOD, backups.archiver::yieldToQuota);
     backups.segments.start();
     backups.maintenance.start();
     backups.heartbeats.start();

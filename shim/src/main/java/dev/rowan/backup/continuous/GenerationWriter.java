@@ -288,11 +288,6 @@ final class GenerationWriter {
         || now.plus(RestorePoint.SKEW_MAX).isBefore(end.point.time());
   }
 
-  /** Lets pruning resume within seconds, whether or not a segment has been written by then. */
-  void shortenHold() {
-    hold.shorten();
-  }
-
   boolean isEnded() {
     return ended;
   }

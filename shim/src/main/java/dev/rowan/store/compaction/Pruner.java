@@ -58,10 +58,7 @@ public final class Pruner {
   /** Pause before a failed step is retried. */
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
-  /**
-   * How long a {@link PruningHold} that yields to urgent pruning may still delay it. Pruning is
-   * urgent while a client is waiting for it.
-   */
+  /** How long a {@link PruningHold} that yields to urgent pruning may still delay it. */
   private static final Duration URGENT_MAX = Duration.ofSeconds(2);
 
   private final KeyIndex index;
@@ -174,6 +171,14 @@ public final class Pruner {
     return hold(holder, index.view().compactRevision(), atMost);
   }
 
+  /**
+   * Gives each hold that delays pruning two seconds to advance, provided that it {@linkplain
+   * PruningHold#yieldTo yields}.
+   */
+  public synchronized void shortenHolds() {
+    holds.forEach(Hold::shorten);
+  }
+
   private final class Hold implements PruningHold {
     private final String holder;
     private final Duration atMost;
@@ -224,8 +229,7 @@ public final class Pruner {
       }
     }
 
-    @Override
-    public void shorten() {
+    private void shorten() {
       synchronized (Pruner.this) {
         if (whenUrgent != null
             && !urgent
@@ -426,7 +430,7 @@ public final class Pruner {
     synchronized (this) {
       if (prunedTo < compactRevision) {
         waiting.add(new Waiting(compactRevision, done));
-        holds.forEach(Hold::shorten);
+        shortenHolds();
         long scheduledTo = pruningTo;
         if (scheduledTo > startedTo) {
           schedule(() -> begin(scheduledTo), delay.of(true));

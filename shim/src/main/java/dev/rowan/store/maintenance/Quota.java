@@ -91,6 +91,14 @@ public final class Quota {
     return !fits(Math.max(1, configuredBytes / 5));
   }
 
+  /**
+   * Returns whether the store is nearly full, and its old revisions are larger than the remaining
+   * space. A large store that rarely changes can therefore still wait for a slow backup.
+   */
+  public boolean needsPruning(long reclaimableBytes) {
+    return isNearlyFull() && !fits(reclaimableBytes);
+  }
+
   public boolean allows(PutRequest put) {
     return allows(WriteCost.of(put));
   }

@@ -15,18 +15,13 @@ public interface PruningHold extends AutoCloseable {
   void advance(long later);
 
   /**
-   * Allows urgent pruning to shorten this hold. Pruning is urgent while a client is waiting for it.
+   * Allows urgent pruning to shorten this hold. Pruning is urgent while a client is waiting for it,
+   * or the store is running out of space.
    *
    * @param requestAdvance a callback that asks the holder to advance within two seconds; it must
    *     not block
    */
   void yieldTo(Runnable requestAdvance);
-
-  /**
-   * Makes the hold expire in two seconds. Has no effect unless {@link #yieldTo} has been called and
-   * the hold is currently delaying pruning.
-   */
-  void shorten();
 
   @Override
   void close();

@@ -158,8 +158,7 @@ final class ArchiverTest extends BackedUpStores {
     assertThat(restored(null)).isEqualTo(machine.content());
   }
 
-  @Test
-  void storeNearItsQuotaPrunesDespiteABrokenBucket() throws Exception {
+  private void setQuotaToOneMebibyte() {
     StoreConfig usual = StoreConfig.DEFAULTS;
     storeConfig =
         new StoreConfig(
@@ -174,15 +173,44 @@ final class ArchiverTest extends BackedUpStores {
             usual.compaction(),
             null,
             usual.failover());
+  }
+
+  @Test
+  void storeNearItsQuotaPrunesDespiteABrokenBucket() throws Exception {
+    setQuotaToOneMebibyte();
     Machine machine = start("a");
     machine.bucket.refused = _ -> true;
     machine.put("key", "x".repeat(900_000));
     machine.put("key", "small");
+
     machine.compact();
 
-    machine.archiver.yieldToQuota();
-
     await().until(() -> !machine.has(2));
+  }
+
+  @Test
+  void storeNearItsQuotaPrunesWhileASnapshotIsBeingUploaded() throws Exception {
+    setQuotaToOneMebibyte();
+    Machine machine = open("a");
+    var uploading = new CompletableFuture<Void>();
+    var refused = new CompletableFuture<Boolean>();
+    machine.bucket.refused =
+        call -> call.matches("put .*/snapshot.*") && uploading.complete(null) && refused.join();
+    var generation = CompletableFuture.runAsync(machine::tick);
+    try {
+      assertThat(uploading).succeedsWithin(Duration.ofSeconds(30));
+      machine.put("key", "x".repeat(900_000));
+      machine.put("key", "small");
+
+      machine.compact();
+
+      await().until(() -> !machine.has(2));
+    } finally {
+      refused.complete(false);
+      generation.join();
+    }
+    machine.tick(2);
+    assertThat(restored(null)).isEqualTo(machine.content());
   }
 
   @Test
