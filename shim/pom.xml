@@ -300,7 +300,10 @@
             </goals>
             <configuration>
               <target>
-                <copy file="${project.build.directory}/${project.build.finalName}.jar" tofile="${project.build.directory}/dist/rowan.jar"></copy>
+                <!-- Ant overwrites files in place, which would crash a server that is running from them. -->
+                <delete file="${project.build.directory}/dist/rowan.jar"></delete>
+                <delete dir="${project.build.directory}/dist/native"></delete>
+                <copy file="${project.build.directory}/${project.build.finalName}.jar" tofile="${project.build.directory}/dist/rowan.jar" preservelastmodified="true"></copy>
                 <copy todir="${project.build.directory}/dist" overwrite="true" preservelastmodified="true">
                   <fileset dir="${project.basedir}/src/main/launcher"></fileset>
                 </copy>

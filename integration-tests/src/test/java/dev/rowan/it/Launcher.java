@@ -93,6 +93,19 @@ public final class Launcher {
         ROOT.resolve("rowan"), directory.resolve("rowan"), StandardCopyOption.COPY_ATTRIBUTES);
   }
 
+  /**
+   * Copies the repository's files to an existing directory, without any build output. Returns the
+   * path of the copied script.
+   */
+  public static Path unbuilt(Path directory) {
+    String copy =
+        "git ls-files -z -co --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -x -C \"$0\"";
+    var _ =
+        Exec.output(
+            new ProcessBuilder("sh", "-c", copy, directory.toString()).directory(ROOT.toFile()));
+    return directory.resolve("rowan");
+  }
+
   /** Returns the command that starts Rowan with additional JVM flags. */
   public static List<String> command(List<String> jvm, List<String> arguments) {
     List<String> command = new ArrayList<>();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.Suite;
+import dev.rowan.it.Launcher;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -81,11 +82,7 @@ final class EmbeddingPageIT {
   @BeforeAll
   static void install() throws Exception {
     Path copy = Files.createDirectory(directory.resolve("rowan"));
-    var _ =
-        run(
-            ROOT,
-            "git ls-files -z -co --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -x -C "
-                + copy);
+    var _ = Launcher.unbuilt(copy);
     var _ = run(copy, block("shell"));
   }
 
