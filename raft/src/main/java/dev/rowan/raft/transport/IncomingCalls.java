@@ -129,7 +129,10 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
     byte kind = frame.readByte();
     long call = frame.readLong();
     if (from == 0) {
-      handleHello(context, kind, call, frame);
+      // A member that was refused may already have sent calls, which are not a second hello.
+      if (context.channel().isActive()) {
+        handleHello(context, kind, call, frame);
+      }
       return;
     }
     answer(context, call, handle(context, kind, call, frame));
