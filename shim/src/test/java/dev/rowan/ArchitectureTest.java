@@ -301,7 +301,7 @@ class ArchitectureTest {
   void onlyS3ClassesDependOnAwsSdk() {
     noClasses()
         .that()
-        .haveNameNotMatching(".*\\.(S3Bucket|S3Error|AwsHttp)(\\$.*)?")
+        .haveNameNotMatching(".*\\.(S3Bucket|S3Error|AwsHttp|AbortableUpload)(\\$.*)?")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("software.amazon..")
@@ -526,6 +526,8 @@ class ArchitectureTest {
         .doNotHaveSimpleName("BlockingClient")
         .and()
         .doNotHaveSimpleName("Downloads")
+        .and()
+        .doNotHaveSimpleName("AbortableUpload")
         .and()
         .doNotHaveSimpleName("PeerThreads")
         .and()

@@ -341,6 +341,22 @@ final class S3BackupIT {
 
   @Test
   @Suite.Backup
+  void changedCaFileIsUsedWithoutARestart() throws Exception {
+    Path trusted = new Authority().writeRoot(Files.createDirectory(directory.resolve("rotated")));
+    Server server =
+        launch(
+            S3Server.ADMIN,
+            "--backup-s3-endpoint=https://localhost:" + s3.tlsPort(),
+            "--backup-s3-ca-file=" + trusted);
+    awaitLog(server, "Specify the server's CA");
+
+    Files.write(trusted, Files.readAllBytes(caFile));
+
+    awaitLog(server, "began a generation of the backup");
+  }
+
+  @Test
+  @Suite.Backup
   void largeEncryptedArchiveIsUploadedOverTlsAndRestored() throws Exception {
     Random random = new Random(1);
     byte[] bytes = new byte[1 << 20];

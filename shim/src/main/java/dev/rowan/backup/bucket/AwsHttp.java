@@ -57,13 +57,15 @@ public final class AwsHttp implements SdkHttpService {
       // Remove the Expect header. With that header, Java discards the body of an early error
       // response, and the error code would be lost.
       SdkHttpRequest sent = request.httpRequest().toBuilder().removeHeader("Expect").build();
-      return byProxy
-          .computeIfAbsent(proxies.of(sent.protocol(), sent.host(), sent.port()), this::open)
-          .prepareRequest(
-              HttpExecuteRequest.builder()
-                  .request(sent)
-                  .contentStreamProvider(request.contentStreamProvider().orElse(null))
-                  .build());
+      ExecutableHttpRequest prepared =
+          byProxy
+              .computeIfAbsent(proxies.of(sent.protocol(), sent.host(), sent.port()), this::open)
+              .prepareRequest(
+                  HttpExecuteRequest.builder()
+                      .request(sent)
+                      .contentStreamProvider(request.contentStreamProvider().orElse(null))
+                      .build());
+      return request.contentStreamProvider().isPresent() ? new AbortableUpload(prepared) : prepared;
     }
 
     private SdkHttpClient open(Optional<URI> proxy) {

@@ -4,6 +4,7 @@ import com.google.common.base.Strings;
 import com.google.common.hash.HashFunction;
 import com.google.common.hash.Hashing;
 import com.google.common.io.ByteSource;
+import dev.rowan.net.tls.ReloadingValue;
 import dev.rowan.pem.PemFiles;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,6 +18,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
@@ -24,7 +26,6 @@ import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
-import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.profiles.ProfileFileSupplier;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
@@ -80,7 +81,7 @@ final class S3Bucket implements Bucket {
   private final BucketConfig.S3 config;
   private final String bucket;
   private final @Nullable ServerSideEncryption encryption;
-  private volatile @Nullable S3Client client;
+  private volatile @Nullable ReloadingValue<S3Client> client;
 
   S3Bucket(BucketConfig.S3 config) {
     this.config = config;
@@ -88,30 +89,42 @@ final class S3Bucket implements Bucket {
     this.encryption = config.kmsKeyId() == null ? null : ServerSideEncryption.AWS_KMS;
   }
 
-  /** Returns the client, building it on first use because resolving the region may block. */
+  /**
+   * Returns the client. It is built on first use, because resolving the region may block, and again
+   * whenever the CA file changes.
+   */
   private synchronized S3Client client() throws IOException {
-    S3Client built = client;
+    ReloadingValue<S3Client> built = client;
     if (built == null) {
-      built =
-          S3Client.builder()
-              .region(region())
-              .crossRegionAccessEnabled(config.endpoint() == null)
-              .endpointOverride(config.endpoint())
-              .forcePathStyle(config.pathStyle())
-              .credentialsProvider(
-                  DefaultCredentialsProvider.builder()
-                      .profileFile(ProfileFileSupplier.defaultSupplier())
-                      .build())
-              .httpClientBuilder(http())
-              .overrideConfiguration(each -> each.apiCallAttemptTimeout(REQUEST_MAX))
-              // Servers other than AWS reject the SDK's default checksums and chunked encoding.
-              .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
-              .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-              .serviceConfiguration(each -> each.chunkedEncodingEnabled(false))
-              .build();
+      try {
+        built = new ReloadingValue<>(Stream.ofNullable(config.caFile()).toList(), this::newClient);
+      } catch (GeneralSecurityException e) {
+        throw new IOException(e.getMessage(), e);
+      }
       client = built;
     }
-    return built;
+    return built.current();
+  }
+
+  private S3Client newClient() throws IOException, GeneralSecurityException {
+    Path authorities = config.caFile();
+    var http = new AwsHttp.Builder(authorities == null ? null : PemFiles.trustManager(authorities));
+    return S3Client.builder()
+        .region(region())
+        .crossRegionAccessEnabled(config.endpoint() == null)
+        .endpointOverride(config.endpoint())
+        .forcePathStyle(config.pathStyle())
+        .credentialsProvider(
+            DefaultCredentialsProvider.builder()
+                .profileFile(ProfileFileSupplier.defaultSupplier())
+                .build())
+        .httpClientBuilder(http)
+        .overrideConfiguration(each -> each.apiCallAttemptTimeout(REQUEST_MAX))
+        // Servers other than AWS reject the SDK's default checksums and chunked encoding.
+        .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+        .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+        .serviceConfiguration(each -> each.chunkedEncodingEnabled(false))
+        .build();
   }
 
   /**
@@ -128,15 +141,6 @@ final class S3Bucket implements Bucket {
       return sources.getRegion();
     } catch (SdkClientException e) {
       return Region.US_EAST_1;
-    }
-  }
-
-  private SdkHttpClient.Builder<?> http() throws IOException {
-    Path authorities = config.caFile();
-    try {
-      return new AwsHttp.Builder(authorities == null ? null : PemFiles.trustManager(authorities));
-    } catch (GeneralSecurityException e) {
-      throw new IOException(e.getMessage(), e);
     }
   }
 
@@ -427,9 +431,9 @@ final class S3Bucket implements Bucket {
 
   @Override
   public void close() {
-    S3Client built = client;
+    ReloadingValue<S3Client> built = client;
     if (built != null) {
-      built.close();
+      built.current().close();
     }
   }
 }

@@ -15,6 +15,7 @@ import dev.rowan.proto.rowanpb.Ready;
 import dev.rowan.store.Store;
 import dev.rowan.store.model.PruningHold;
 import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
@@ -266,7 +267,8 @@ final class Archiver {
         }
         throw checkFailure;
       }
-    } catch (LogException.Corrupt e) {
+    } catch (LogException.Corrupt | ClosedChannelException e) {
+      // A segment's file is closed if its upload is aborted during a read, so it can't be retried.
       writer.end();
       throw e;
     } catch (LogException.Pruned e) {

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * be used, the previous value remains in use. May be called from any thread that can block on file
  * I/O.
  */
-final class ReloadingValue<T> {
+public final class ReloadingValue<T> {
   private static final Logger LOG = LoggerFactory.getLogger(ReloadingValue.class);
 
   private final List<Path> files;
@@ -28,7 +28,7 @@ final class ReloadingValue<T> {
   private T value;
 
   /** Creates the value from the files. */
-  interface Reader<T> {
+  public interface Reader<T> {
     T read() throws IOException, GeneralSecurityException;
   }
 
@@ -64,7 +64,7 @@ final class ReloadingValue<T> {
     }
   }
 
-  private ReloadingValue(List<Path> files, Reader<T> reader)
+  public ReloadingValue(List<Path> files, Reader<T> reader)
       throws IOException, GeneralSecurityException {
     this.files = List.copyOf(files);
     this.reader = reader;
@@ -73,7 +73,7 @@ final class ReloadingValue<T> {
   }
 
   /** Returns the current value, after reloading it if any of the files has changed. */
-  synchronized T current() {
+  public synchronized T current() {
     List<Stamp> now = stamps();
     if (!now.equals(stamps)) {
       // Record the new file versions before reading the files, so that unusable files aren't
