@@ -173,6 +173,7 @@ final class StoreParts {
             ? new FairQuota(
                 config.quota(),
                 policy.limits(),
+                host.memory().indexBytes(),
                 index,
                 state.meta().baseline(),
                 size::bytesInUse,

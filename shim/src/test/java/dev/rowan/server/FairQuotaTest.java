@@ -29,6 +29,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -49,10 +50,12 @@ final class FairQuotaTest {
   /** How far the server's clock is ahead of real time. */
   private final AtomicLong nanos = new AtomicLong();
 
+  private long indexBytes = 64 << 20;
+
   private LocalServer start(String... flags) throws Exception {
     List<String> all = new ArrayList<>(List.of("--data-dir=" + directory, "--unsafe-no-fsync"));
     all.addAll(List.of(flags));
-    Host host = Host.of(new MemoryBudget(8 << 20, 2 << 20, 8 << 20, 1 << 20), _ -> {});
+    Host host = Host.of(new MemoryBudget(8 << 20, 2 << 20, 8 << 20, 1 << 20, indexBytes), _ -> {});
     return LocalServer.single(all, host.withClock(() -> System.nanoTime() + nanos.get()));
   }
 
@@ -325,6 +328,61 @@ final class FairQuotaTest {
       assertThatThrownBy(() -> leases.leaseGrant(grant))
           .hasMessageContaining("1000 leases have filled the store");
       assertThat(put(server, PODS + "new", "x").join()).isPositive();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "/registry/events/a/e%d, /registry/events/a/, /registry/events/b/e",
+    "/registry/events/n%d/e, /registry/events/, /registry/secrets/b/s",
+    "/registry/events/a/e, /registry/events/a/e, /registry/events/a/other",
+    "/registry/leases/a/l%d, /registry/leases/a/, /registry/leases/b/l"
+  })
+  void floodOfSmallValuesIsRefusedBeforeItFillsTheHeap(String keys, String owner, String neighbour)
+      throws Exception {
+    indexBytes = 64 << 10;
+    try (LocalServer server = start("--quota-policy=fair")) {
+      IntStream.range(0, 200).forEach(i -> put(server, PODS + i, "x").join());
+
+      assertThatThrownBy(() ->
+              IntStream.range(0, 5_000).forEach(i -> put(server, keys.formatted(i), "x").join()))
+          .hasMessageContaining(": " + owner + " has too many keys or revisions");
+    }
+
+    try (LocalServer server = start("--quota-policy=fair")) {
+      assertThat(server.store().resources(ByteString.EMPTY, _ -> true).getQuota().getRefusedList())
+          .extracting(refused -> refused.getPrefix().toStringUtf8())
+          .containsExactly(owner);
+      assertThat(put(server, PODS + "new", "x").join()).isPositive();
+      assertThat(put(server, neighbour, "x").join()).isPositive();
+      assertThat(put(server, keys.formatted(0), "").join()).isPositive();
+
+      delete(server, owner);
+      assertThat(put(server, PODS + "during-the-cleanup", "x").join()).isPositive();
+      compact(server, put(server, LEASE, "x").join());
+
+      assertThat(put(server, keys.formatted(0), "x").join()).isPositive();
+    }
+  }
+
+  @Test
+  void deletionThatExceedsTheFreeMemoryIsRefusedButItsPartsSucceed() throws Exception {
+    indexBytes = 1 << 20;
+    try (LocalServer server = start("--quota-policy=fair")) {
+      for (int part = 0; part < 5; part++) {
+        String prefix = PODS + part + "-";
+        IntStream.range(0, 500)
+            .mapToObj(i -> put(server, prefix + i, ""))
+            .toList()
+            .forEach(CompletableFuture::join);
+      }
+
+      assertThatThrownBy(() -> delete(server, PODS))
+          .hasMessageContainingAll("too many operations", "2000 keys in one revision");
+
+      delete(server, PODS + 0);
+      delete(server, PODS);
+      assertThat(server.store().view().liveRows()).isEmpty();
     }
   }
 }

@@ -111,6 +111,9 @@ public final class TxnApplier {
   }
 
   private void checkChangeCount(long changes) {
+    if (quota != null) {
+      quota.admitChanges(changes);
+    }
     if (changes > MemoryBudget.CHANGES_MAX) {
       throw EtcdError.TOO_MANY_OPS.exception();
     }

@@ -4,7 +4,7 @@ import dev.rowan.dialects.RowId;
 import dev.rowan.support.Memory;
 
 /**
- * The amounts of heap, in bytes, that one store may use in addition to its key index.
+ * The amounts of heap, in bytes, that one store may use.
  *
  * @param cacheBytes the limit for cached values, a quarter of which is off-heap
  * @param queueBytes the limit for writes waiting to be committed. The same limit applies to events
@@ -12,9 +12,10 @@ import dev.rowan.support.Memory;
  * @param responseBytes the limit for all responses under construction
  * @param manifestBytes the limit for the Kubernetes objects that all manifests requests keep in
  *     memory
+ * @param indexBytes the heap that is left for the key index, which the fair quota policy protects
  */
 public record MemoryBudget(
-    long cacheBytes, long queueBytes, long responseBytes, long manifestBytes) {
+    long cacheBytes, long queueBytes, long responseBytes, long manifestBytes, long indexBytes) {
   /**
    * Large enough for the working set of a cluster with a few hundred nodes. A cache miss costs a
    * read of a few microseconds.
@@ -45,7 +46,7 @@ public record MemoryBudget(
   private static final long FEATURE_BYTES = 6L << 20;
 
   /** The heap that one change needs until its revision has been committed and published. */
-  private static final long CHANGE_BYTES = 700;
+  public static final long CHANGE_BYTES = 700;
 
   /**
    * The maximum number of keys that one request may change. It is normally the number of
@@ -76,11 +77,15 @@ public record MemoryBudget(
     long heap = Runtime.getRuntime().maxMemory();
     long reserved = RESERVED_BYTES + features * FEATURE_BYTES;
     boolean small = Memory.isSmallProfile();
+    long cache =
+        small ? Math.min(SMALL_CACHE_BYTES_MAX, heap / 12) : Math.min(CACHE_BYTES_MAX, heap / 4);
+    long collectorHeadroom = heap / 8;
     return new MemoryBudget(
-        small ? Math.min(SMALL_CACHE_BYTES_MAX, heap / 12) : Math.min(CACHE_BYTES_MAX, heap / 4),
+        cache,
         QUEUE_BYTES,
         Math.min(Integer.MAX_VALUE, Math.clamp(heap - reserved, heap / 4, heap / 2)),
-        Math.min(MANIFEST_BYTES_MAX, heap / 4));
+        Math.min(MANIFEST_BYTES_MAX, heap / 4),
+        Math.max(heap / 4, heap - reserved - cache - collectorHeadroom));
   }
 
   /**
@@ -96,6 +101,10 @@ public record MemoryBudget(
    */
   public MemoryBudget dividedBy(int stores) {
     return new MemoryBudget(
-        cacheBytes / stores, queueBytes / stores, responseBytes / stores, manifestBytes / stores);
+        cacheBytes / stores,
+        queueBytes / stores,
+        responseBytes / stores,
+        manifestBytes / stores,
+        indexBytes / stores);
   }
 }

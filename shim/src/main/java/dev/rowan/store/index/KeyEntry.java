@@ -15,6 +15,12 @@ public final class KeyEntry {
   /** The approximate size of a row in the database, in bytes, excluding its key and value. */
   public static final int ROW_BYTES = 64;
 
+  /** The measured heap usage of an entry and its slot in the tree, excluding the key's bytes. */
+  private static final int ENTRY_HEAP_BYTES = 80;
+
+  /** The measured heap usage of each older row. */
+  private static final int OLDER_ROW_HEAP_BYTES = 24;
+
   private static final long[] NO_HISTORY = {};
 
   private final byte[] key;
@@ -156,6 +162,15 @@ public final class KeyEntry {
   /** Returns the total size of all retained rows, in bytes. */
   public long keptBytes() {
     return oldestBytes(count) + bytes;
+  }
+
+  /**
+   * Returns the estimated heap usage of this key, in bytes. A lease stores its own copy of each
+   * attached key, which takes about as much memory as the entry.
+   */
+  long heapBytes() {
+    long copies = leaseId == 0 ? 1 : 2;
+    return copies * (ENTRY_HEAP_BYTES + key.length) + (long) count * OLDER_ROW_HEAP_BYTES;
   }
 
   private long oldestBytes(int changes) {

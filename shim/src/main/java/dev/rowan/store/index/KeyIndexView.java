@@ -212,8 +212,9 @@ public final class KeyIndexView implements StoreView {
    *
    * @param live the total size of each live key's current row
    * @param kept the size of all rows that have not been pruned
+   * @param heap the estimated heap usage of these rows' keys in the index
    */
-  public record Bytes(long live, long kept) {
+  public record Bytes(long live, long kept, long heap) {
     /** Returns the number of bytes that a compaction at the latest revision would free. */
     public long reclaimable() {
       return kept - live;
@@ -222,25 +223,27 @@ public final class KeyIndexView implements StoreView {
 
   /** Returns the size of the whole store. */
   public Bytes bytes() {
-    return new Bytes(root.liveBytes, root.keptBytes);
+    return new Bytes(root.liveBytes, root.keptBytes, root.heapBytes);
   }
 
   /** Returns the total size of the rows in a non-empty range, in O(log n) time. */
   public Bytes bytes(byte[] from, byte @Nullable [] to) {
     Bytes start = bytesBelow(from);
     Bytes end = to == null ? bytes() : bytesBelow(to);
-    return new Bytes(end.live - start.live, end.kept - start.kept);
+    return new Bytes(end.live - start.live, end.kept - start.kept, end.heap - start.heap);
   }
 
   private Bytes bytesBelow(byte[] key) {
     long live = 0;
     long kept = 0;
+    long heap = 0;
     Node node = root;
     while (node instanceof InnerNode inner) {
       int slot = inner.slot(key);
       for (int i = 0; i < slot; i++) {
         live += inner.children[i].liveBytes;
         kept += inner.children[i].keptBytes;
+        heap += inner.children[i].heapBytes;
       }
       node = inner.children[slot];
     }
@@ -248,8 +251,9 @@ public final class KeyIndexView implements StoreView {
     for (int i = leaf.to(key) - 1; i >= 0; i--) {
       live += leaf.entries[i].liveBytes();
       kept += leaf.entries[i].keptBytes();
+      heap += leaf.entries[i].heapBytes();
     }
-    return new Bytes(live, kept);
+    return new Bytes(live, kept, heap);
   }
 
   /**

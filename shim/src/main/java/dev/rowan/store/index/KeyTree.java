@@ -98,7 +98,7 @@ final class KeyTree {
   /** Inserts an entry for the key that the last lookup did not find. */
   void insert(KeyEntry entry) {
     copyPath();
-    addBytes(entry.liveBytes(), entry.keptBytes());
+    addBytes(entry.liveBytes(), entry.keptBytes(), entry.heapBytes());
     Node right = recomputeBytesAfterSplit(leaf, insertIntoLeaf(~position, entry));
     long revision = entry.modRevision();
     long garbageFrom = entry.garbageFrom();
@@ -127,14 +127,17 @@ final class KeyTree {
 
   private void replaceBytes(KeyEntry entry) {
     KeyEntry found = leaf.entries[position];
-    addBytes(entry.liveBytes() - (long) found.liveBytes(), entry.keptBytes() - found.keptBytes());
+    addBytes(
+        entry.liveBytes() - (long) found.liveBytes(),
+        entry.keptBytes() - found.keptBytes(),
+        entry.heapBytes() - found.heapBytes());
   }
 
   /** Adds to the byte totals of the current leaf and of all its ancestors. */
-  private void addBytes(long live, long kept) {
-    leaf.addBytes(live, kept);
+  private void addBytes(long live, long kept, long heap) {
+    leaf.addBytes(live, kept, heap);
     for (int i = 0; i < depth; i++) {
-      path[i].addBytes(live, kept);
+      path[i].addBytes(live, kept, heap);
     }
   }
 
@@ -171,7 +174,7 @@ final class KeyTree {
     copyPath();
     KeyEntry found = leaf.entries[position];
     long before = found.garbageFrom();
-    addBytes(-found.liveBytes(), -found.keptBytes());
+    addBytes(-found.liveBytes(), -found.keptBytes(), -found.heapBytes());
     leaf.remove(position);
     recomputeGarbageBounds(before);
     for (int i = depth - 1; i >= 0; i--) {

@@ -224,7 +224,7 @@ final class LeafNode extends Node {
     System.arraycopy(leaf.entries, 0, entries, size, leaf.size);
     size += leaf.size;
     live += leaf.live;
-    addBytes(leaf.liveBytes, leaf.keptBytes);
+    addBytes(leaf.liveBytes, leaf.keptBytes, leaf.heapBytes);
     recomputePrefix();
     widenRevisionBounds(leaf.newestRevision, leaf.garbageFrom);
   }
@@ -244,8 +244,9 @@ final class LeafNode extends Node {
   void sumBytes() {
     liveBytes = 0;
     keptBytes = 0;
+    heapBytes = 0;
     for (int i = 0; i < size; i++) {
-      addBytes(entries[i].liveBytes(), entries[i].keptBytes());
+      addBytes(entries[i].liveBytes(), entries[i].keptBytes(), entries[i].heapBytes());
     }
   }
 

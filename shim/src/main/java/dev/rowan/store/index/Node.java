@@ -30,6 +30,9 @@ abstract sealed class Node permits LeafNode, InnerNode {
   /** The total size of all retained rows in this subtree. */
   long keptBytes;
 
+  /** The estimated heap usage of the keys in this subtree. */
+  long heapBytes;
+
   /** An upper bound on the revisions in this subtree. */
   long newestRevision;
 
@@ -67,13 +70,15 @@ abstract sealed class Node permits LeafNode, InnerNode {
     live = other.live;
     liveBytes = other.liveBytes;
     keptBytes = other.keptBytes;
+    heapBytes = other.heapBytes;
     newestRevision = other.newestRevision;
     garbageFrom = other.garbageFrom;
   }
 
-  final void addBytes(long moreLive, long moreKept) {
+  final void addBytes(long moreLive, long moreKept, long moreHeap) {
     liveBytes += moreLive;
     keptBytes += moreKept;
+    heapBytes += moreHeap;
   }
 
   final void widenRevisionBounds(long revision, long garbageRevision) {

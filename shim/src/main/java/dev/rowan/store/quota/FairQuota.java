@@ -1,6 +1,7 @@
 package dev.rowan.store.quota;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.etcdserverpb.PutRequest;
@@ -70,6 +71,7 @@ public final class FairQuota {
 
   private final long quotaBytes;
   private final Map<KeyOwner, Long> limits = new LinkedHashMap<>();
+  private final IndexMemory memory;
   private final KeyIndex index;
   private final Baseline baseline;
   private final LongSupplier bytesInUse;
@@ -109,12 +111,14 @@ public final class FairQuota {
    *
    * @param quotaBytes the quota in bytes, or a negative number for no quota
    * @param limits the maximum number of bytes under each prefix
+   * @param indexBytes the heap that is available to the key index
    * @param bytesInUse supplies the size of the store, including all published commits
    * @param shrinking returns true while that size doesn't reflect the last compaction yet
    */
   public FairQuota(
       long quotaBytes,
       Map<ByteString, Long> limits,
+      long indexBytes,
       KeyIndex index,
       Baseline baseline,
       LongSupplier bytesInUse,
@@ -122,6 +126,7 @@ public final class FairQuota {
       Clock clock) {
     this.quotaBytes = quotaBytes;
     limits.forEach((prefix, bytes) -> this.limits.put(new KeyOwner(prefix, false), bytes));
+    this.memory = new IndexMemory(indexBytes);
     this.index = index;
     this.compactRevision = index.view().compactRevision();
     this.baseline = baseline;
@@ -147,7 +152,7 @@ public final class FairQuota {
     KeyIndexView view = batch.view();
     long usedBytes = usedBytes(view);
     updateBaseline(usedBytes, batch);
-    if (limits.isEmpty() && staysBelowNearLevel(puts, usedBytes)) {
+    if (limits.isEmpty() && !memory.isScarce(view) && staysBelowNearLevel(puts, usedBytes)) {
       cachedOffenders = null;
       return;
     }
@@ -158,6 +163,7 @@ public final class FairQuota {
       KeyEntry before = entry == null || entry.deleted() ? null : entry;
       costBytes += bytes(put, before);
       QuotaRefusals.Reason reason = overLimit(put, bytes(put, before), limitedBytes, view);
+      reason = reason != null ? reason : memory.overuse(put.getKey(), view);
       QuotaRefusals.Offence offence = offence(put, usedBytes, view);
       reason = reason != null ? reason : offence;
       if (reason != null || usedBytes + costBytes >= QuotaLevel.WRITES_END.of(quotaBytes)) {
@@ -181,6 +187,22 @@ public final class FairQuota {
     }
     if (usedBytes >= QuotaLevel.CLEANUP_ENDS.of(quotaBytes) && !expectsRoom(batch.view())) {
       throw refusals.refuse(new QuotaRefusals.Full(), false);
+    }
+  }
+
+  /**
+   * Refuses a request that changes more keys than fit in memory, such as the deletion of a whole
+   * flood.
+   */
+  public void admitChanges(long changes) {
+    long most = memory.changesMax(index.view());
+    if (changes > most) {
+      throw EtcdError.TOO_MANY_OPS
+          .exception()
+          .with(
+              "the server has enough free memory to change %d keys in one revision. Delete the keys in parts, or attach fewer to a lease"
+                  .formatted(most),
+              false);
     }
   }
 
@@ -455,6 +477,14 @@ public final class FairQuota {
         state.addRefused(limited);
       }
     });
+    for (KeyOwner large : now.owners().keySet()) {
+      QuotaRefusals.OverMemory over = memory.overuse(large.prefix(), view);
+      if (over != null
+          && state.getRefusedList().stream()
+              .noneMatch(listed -> listed.getPrefix().equals(over.owner().prefix()))) {
+        state.addRefused(over.owner().message(over.owner().bytes(view).kept()));
+      }
+    }
   }
 
   /**

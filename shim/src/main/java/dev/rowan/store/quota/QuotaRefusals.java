@@ -59,6 +59,9 @@ final class QuotaRefusals {
    */
   record Cleanup(Offence offence) implements Reason {}
 
+  /** The key owner's keys are about to fill the heap. */
+  record OverMemory(KeyOwner owner, long bytes, long budgetBytes) implements Reason {}
+
   /** The store has been filled by etcd leases, which don't belong to any key prefix. */
   record Leases(int count) implements Reason {}
 
@@ -125,6 +128,9 @@ final class QuotaRefusals {
       case OverLimit(var owner, long bytes, long limitBytes) ->
           "this write would exceed the limit of %s for %s, which holds %s with old revisions. %s, or when --quota-limits is raised"
               .formatted(size(limitBytes), owner.text(), size(bytes), REMEDY);
+      case OverMemory(var owner, long bytes, long budgetBytes) ->
+          "%s has too many keys or revisions, which use %s of the %s of memory for the key index. %s, or when the server gets more memory"
+              .formatted(owner.text(), size(bytes), size(budgetBytes), REMEDY);
       case Cleanup(var offence) ->
           "%s has filled the store up to its reserve, and has no room left for updates (it holds %d%% of the store, quota %s). Remove the finalizers of its objects, delete other data, or raise --quota-backend-bytes"
               .formatted(offence.owner.text(), offence.sharePercent(), size(quotaBytes));

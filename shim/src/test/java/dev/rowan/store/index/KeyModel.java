@@ -103,6 +103,7 @@ final class KeyModel {
   KeyIndexView.Bytes bytes(byte[] from, byte @Nullable [] to) {
     long live = 0;
     long kept = 0;
+    long heap = 0;
     for (byte[] key : keys(from, to)) {
       long newest = 0;
       for (Row row : rows(key)) {
@@ -110,8 +111,10 @@ final class KeyModel {
         kept += newest;
       }
       live += live(key) ? newest : 0;
+      long copies = live(key) && rows(key).getLast().leaseId() != 0 ? 2 : 1;
+      heap += copies * (80 + key.length) + 24L * (rows(key).size() - 1);
     }
-    return new KeyIndexView.Bytes(live, kept);
+    return new KeyIndexView.Bytes(live, kept, heap);
   }
 
   /** Returns the ids of the rows that are visible at a revision, in key order. */

@@ -28,7 +28,14 @@ final class CompressedStoreTest implements FairQuota.Batch {
   private long usedBytes = 1;
   private final FairQuota quota =
       new FairQuota(
-          QUOTA_BYTES, Map.of(), index, new Baseline(), () -> usedBytes, () -> false, () -> 0);
+          QUOTA_BYTES,
+          Map.of(),
+          1L << 30,
+          index,
+          new Baseline(),
+          () -> usedBytes,
+          () -> false,
+          () -> 0);
 
   @BeforeEach
   void floodWithReports() {

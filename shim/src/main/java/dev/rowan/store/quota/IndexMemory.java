@@ -1,0 +1,58 @@
+package dev.rowan.store.quota;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.store.index.KeyIndexView;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the key owners that are filling the key index's share of the heap. A flood of small objects
+ * can exhaust the heap long before it reaches the quota. Immutable.
+ *
+ * <p>A large owner is refused once the whole index has reached the level for that kind of owner.
+ * Narrower owners have lower levels, so that a flood in one namespace stops before it affects its
+ * whole resource, even though deleting the flood takes more memory until the next compaction. The
+ * levels are fractions of the budget.
+ */
+record IndexMemory(long budgetBytes) {
+  /** An owner with a smaller fraction of the budget is never refused. */
+  private static final double LARGE_OWNER = 0.35;
+
+  private static final double KEY_LEVEL = 0.6;
+  private static final double NAMESPACE_LEVEL = 0.7;
+  private static final double RESOURCE_LEVEL = 0.85;
+
+  /** Twice the number of keys that kube-apiserver attaches to one lease. */
+  private static final int CHANGES_ALWAYS_ALLOWED = 2_000;
+
+  /** Returns whether the index is large enough for any owner to be refused. */
+  boolean isScarce(KeyIndexView view) {
+    return view.bytes().heap() >= KEY_LEVEL * budgetBytes;
+  }
+
+  /** Returns the reason to refuse a write to a key, or null if there is none. */
+  QuotaRefusals.@Nullable OverMemory overuse(ByteString key, KeyIndexView view) {
+    if (!isScarce(view)) {
+      return null;
+    }
+    List<KeyOwner> owners = KeyOwner.of(key, view);
+    for (KeyOwner owner : owners.reversed()) {
+      double prefixLevel = owner.equals(owners.getFirst()) ? RESOURCE_LEVEL : NAMESPACE_LEVEL;
+      double level = owner.singleKey() ? KEY_LEVEL : prefixLevel;
+      if (view.bytes().heap() >= level * budgetBytes && !owner.equals(KeyOwner.STORE)) {
+        long bytes = owner.bytes(view).heap();
+        if (bytes >= LARGE_OWNER * budgetBytes) {
+          return new QuotaRefusals.OverMemory(owner, bytes, budgetBytes);
+        }
+      }
+    }
+    return null;
+  }
+
+  /** Returns the number of keys that one request can change in the remaining memory. */
+  long changesMax(KeyIndexView view) {
+    return Math.max(
+        CHANGES_ALWAYS_ALLOWED, (budgetBytes - view.bytes().heap()) / MemoryBudget.CHANGE_BYTES);
+  }
+}
