@@ -5,6 +5,7 @@ import dev.rowan.backup.archive.ArchiveException;
 import dev.rowan.backup.archive.Generation;
 import dev.rowan.backup.archive.RestoreChain;
 import dev.rowan.backup.archive.RestorePoint;
+import dev.rowan.backup.bucket.BucketException;
 import dev.rowan.proto.rowanpb.Ready;
 import java.io.IOException;
 import java.time.Instant;
@@ -62,6 +63,12 @@ final class ArchiveAudit {
     }
     gaps.addAll(findTruncatedGenerations(generations, reached));
     status.setOldest(oldest);
+    for (Generation each : generations) {
+      // A failed request doesn't show that the generation is damaged, so it is retried soon.
+      if (each.unreadable() instanceof BucketException cause) {
+        throw new BucketException(String.join("; ", gaps), cause);
+      }
+    }
     if (!gaps.isEmpty()) {
       throw new ArchiveException(
           String.join("; ", gaps)

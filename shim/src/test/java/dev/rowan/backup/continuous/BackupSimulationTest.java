@@ -44,6 +44,12 @@ final class BackupSimulationTest {
     SimulatedBackup.run(2257, directory);
   }
 
+  /** In this scenario, the audit can't download the {@code ready} object of any generation. */
+  @Test
+  void auditThatCannotReadAGenerationIsRetriedSoon() throws Exception {
+    SimulatedBackup.run(182224553, directory);
+  }
+
   private void check(int count) throws InterruptedException {
     long first = Seed.get();
     List<Future<?>> histories = new ArrayList<>();
