@@ -1,12 +1,16 @@
 package dev.rowan.it.conformance;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.harness.DebianSystem;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.ServerProcess;
 import dev.rowan.harness.Suite;
+import dev.rowan.it.Client;
 import dev.rowan.it.Members;
 import dev.rowan.it.Server;
+import dev.rowan.proto.etcdserverpb.RangeRequest;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -41,11 +45,26 @@ final class Arm64ConformanceIT extends ConformanceContract {
                 "--listen-client-urls=" + Members.url(port),
                 "--advertise-client-urls=" + Members.url(port)));
     command.addAll(List.of(flags));
-    return new Server(
-        "arm64",
-        ServerProcess.start(command, directory.resolve("log")).awaitReady(),
-        port,
-        directory);
+    var server =
+        new Server(
+            "arm64",
+            ServerProcess.start(command, directory.resolve("log")).awaitReady(),
+            port,
+            directory);
+    awaitFirstResponse(server);
+    return server;
+  }
+
+  /** The first call loads gRPC's classes, which can exceed a call's deadline under emulation. */
+  private static void awaitFirstResponse(Server server) {
+    try (Client client = server.client()) {
+      var _ =
+          client
+              .kv()
+              .withWaitForReady()
+              .withDeadlineAfter(Duration.ofMinutes(3))
+              .range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build());
+    }
   }
 
   /** Returns false, because each startup takes about a minute under emulation. */
