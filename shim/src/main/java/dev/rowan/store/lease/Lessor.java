@@ -1,5 +1,6 @@
 package dev.rowan.store.lease;
 
+import com.google.common.annotations.VisibleForTesting;
 import com.google.protobuf.ByteString;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -28,6 +29,9 @@ public final class Lessor {
   public static final long TTL_SECONDS_MAX = 9_000_000_000L;
 
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
+
+  /** The queue of expiry checks is never rebuilt below this size. */
+  private static final int REBUILD_CHECKS_MIN = 1_000;
 
   private final LongSupplier nanoTime;
   private final Map<Long, Lease> leases = new HashMap<>();
@@ -88,6 +92,23 @@ public final class Lessor {
     leases.put(id, lease);
     expiryChecks.add(new Expiration(lease.expiryNanos, id));
     undo.push(() -> leases.remove(id));
+    if (expiryChecks.size() > Math.max(REBUILD_CHECKS_MIN, 2L * leases.size())) {
+      rebuildExpiryChecks();
+    }
+  }
+
+  /**
+   * Drops the checks of removed leases. They would otherwise stay for the whole TTL, and
+   * indefinitely on a follower, which never looks for expired leases.
+   */
+  private void rebuildExpiryChecks() {
+    expiryChecks.clear();
+    leases.values().forEach(lease -> expiryChecks.add(new Expiration(lease.expiryNanos, lease.id)));
+  }
+
+  @VisibleForTesting
+  int expiryCheckCount() {
+    return expiryChecks.size();
   }
 
   /** Adds a lease, or changes the TTL of an existing lease while keeping its attached keys. */

@@ -155,4 +155,23 @@ final class LessorTest {
     assertThat(leases.size()).isZero();
     assertThat(leases.expired(10, Duration.ZERO)).isEmpty();
   }
+
+  @Test
+  void removedLeasesAreForgottenWithoutACheckForExpiredLeases() {
+    Lease kept = granted(10);
+    leases.grant(2, 11, 0);
+    leases.commit();
+    Lease restored = Objects.requireNonNull(leases.find(2));
+    leases.remove(restored);
+
+    for (long id = 3; id < 10_000; id++) {
+      leases.grant(id, 5, 0);
+      leases.remove(Objects.requireNonNull(leases.find(id)));
+    }
+
+    assertThat(leases.expiryCheckCount()).isLessThanOrEqualTo(1_000);
+    leases.rollback();
+    advanceClock(11);
+    assertThat(leases.expired(10, Duration.ZERO)).containsExactly(kept, restored);
+  }
 }
