@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.rowan.store.apply.Change;
 import dev.rowan.store.model.ResourceName;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -30,6 +31,9 @@ public final class ResourceWrites {
 
   private final Map<ByteString, Count> parts = new ConcurrentHashMap<>();
 
+  /** Whether parts may have become idle since they were last merged into their resources. */
+  private volatile boolean sampled;
+
   /** The write counter for one part of a resource. */
   static final class Count {
     private final AtomicLong writes = new AtomicLong();
@@ -46,6 +50,12 @@ public final class ResourceWrites {
       return (writes.get() - samples[next]) / (double) (SAMPLES * PERIOD.toSeconds());
     }
 
+    /** Adds earlier writes, which don't affect the rate. */
+    private synchronized void addPast(long past) {
+      writes.addAndGet(past);
+      Arrays.setAll(samples, i -> samples[i] + past);
+    }
+
     private synchronized void sample() {
       samples[next] = writes.get();
       next = (next + 1) % SAMPLES;
@@ -54,27 +64,47 @@ public final class ResourceWrites {
 
   /** Counts the changes in a commit. */
   public void committed(List<Change> changes) {
+    if (sampled && parts.size() >= PARTS_MAX) {
+      sampled = false;
+      mergeIdleParts();
+    }
     for (Change change : changes) {
-      count(change.kv().getKey());
+      AtomicLong writes = countOf(change.kv().getKey()).writes;
+      writes.lazySet(writes.get() + 1);
     }
   }
 
-  private void count(ByteString key) {
+  /**
+   * Makes room for new namespaces by adding the counts of idle ones to their resources, whose
+   * totals must never decrease.
+   */
+  private synchronized void mergeIdleParts() {
+    parts.forEach((part, count) -> {
+      int resource = ResourceName.length(part);
+      if (resource < part.size() && count.rate() == 0) {
+        parts.remove(part);
+        countOf(part.substring(0, resource)).addPast(count.writes());
+      }
+    });
+  }
+
+  private Count countOf(ByteString key) {
     ByteString part = ResourceName.countingPrefix(key, parts.keySet(), PARTS_MAX);
     Count count = parts.get(part);
     if (count == null) {
       // Copy the prefix, because a substring would keep the whole key in memory.
       count = parts.computeIfAbsent(ByteString.copyFrom(part.toByteArray()), _ -> new Count());
     }
-    count.writes.lazySet(count.writes.get() + 1);
+    return count;
   }
 
   /** Samples the counters. Must be called once per {@link #PERIOD}. */
   public void sample() {
     parts.values().forEach(Count::sample);
+    sampled = true;
   }
 
-  void forEach(BiConsumer<ByteString, Count> visitor) {
+  synchronized void forEach(BiConsumer<ByteString, Count> visitor) {
     parts.forEach(visitor);
   }
 }
