@@ -3,6 +3,7 @@ package dev.rowan.it.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.it.GoProgram;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
 import java.io.IOException;
@@ -17,11 +18,17 @@ abstract class KubernetesContract {
   /** The time allowed for kube-apiserver to start and for kubecheck to create its first objects. */
   private static final Duration READY_MAX = Duration.ofMinutes(5);
 
+  /**
+   * kube-apiserver's watch cache keeps events for 15 s longer than its request timeout. With the
+   * default, a watch from before a slow restart would fail on any store.
+   */
+  static final String LONG_WATCH_HISTORY = "--request-timeout=15m";
+
   /** Starts a server with an empty store. */
   abstract Server start();
 
   KubeApiserver startApiserver(Server store) throws IOException {
-    return KubeApiserver.start(store);
+    return KubeApiserver.start(GoProgram.KUBE_APISERVER, store, LONG_WATCH_HISTORY);
   }
 
   boolean shouldStreamLists() {

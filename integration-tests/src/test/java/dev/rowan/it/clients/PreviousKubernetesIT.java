@@ -21,8 +21,9 @@ final class PreviousKubernetesIT extends KubernetesContract {
   @Override
   KubeApiserver startApiserver(Server store) throws IOException {
     return Boolean.getBoolean("rowan.kubernetes.previous")
-        ? KubeApiserver.start(GoProgram.KUBE_APISERVER_1_36, store)
-        : KubeApiserver.start(GoProgram.KUBE_APISERVER, store, "--emulated-version=1.36");
+        ? KubeApiserver.start(GoProgram.KUBE_APISERVER_1_36, store, LONG_WATCH_HISTORY)
+        : KubeApiserver.start(
+            GoProgram.KUBE_APISERVER, store, LONG_WATCH_HISTORY, "--emulated-version=1.36");
   }
 
   @Override
