@@ -158,7 +158,7 @@ groups:
           severity: warning
         annotations:
           summary: Rowan at {{ $labels.instance }} is rejecting writes to {{ $labels.owner }}.
-          description: These keys have filled the store up to its reserve, or have reached their limit.
+          description: These keys have filled the store up to its reserve, have reached their limit, or use too much memory.
           runbook: docs/troubleshooting.md#one-client-fills-the-store
       - alert: RowanQuotaNearlyFull
         expr: rowan_db_size_in_use_bytes / (etcd_server_quota_backend_bytes > 0) > 0.8
@@ -229,6 +229,15 @@ groups:
         annotations:
           summary: The heap of Rowan at {{ $labels.instance }} is nearly full.
           description: "{{ $value | humanizePercentage }} of the heap is in use. If it fills up, the process exits."
+          runbook: docs/troubleshooting.md#connections-and-memory
+      - alert: RowanIndexNearlyFull
+        expr: rowan_index_memory_bytes / rowan_index_memory_max_bytes > 0.7
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The key index of Rowan at {{ $labels.instance }} is running out of memory.
+          description: The keys and their old revisions use {{ $value | humanizePercentage }} of the heap that is available to them.
           runbook: docs/troubleshooting.md#connections-and-memory
       - alert: RowanCertificateExpiresSoon
         expr: rowan_certificate_expiry_timestamp_seconds - time() > 0 and rowan_certificate_renewal_due == 1

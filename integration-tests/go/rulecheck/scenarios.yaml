@@ -126,7 +126,17 @@ tests:
         values: '_x10 1x30'
       - series: 'grpc_server_handled_total{job="rowan",instance="a",grpc_service="etcdserverpb.KV",grpc_method="Txn",grpc_code="ResourceExhausted"}'
         values: '0x10 1+1x30'
+      - series: 'rowan_index_memory_max_bytes{job="rowan",instance="a"}'
+        values: '100x40'
+      - series: 'rowan_index_memory_bytes{job="rowan",instance="a"}'
+        values: '40+1x40'
     alert_rule_test:
+      - eval_time: 30m
+        alertname: RowanIndexNearlyFull
+      - eval_time: 35m
+        alertname: RowanIndexNearlyFull
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "rowan", instance: "a" }
       - eval_time: 30m
         alertname: RowanLimitNearlyReached
       - eval_time: 35m

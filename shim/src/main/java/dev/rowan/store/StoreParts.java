@@ -289,6 +289,14 @@ final class StoreParts {
         "Compactions triggered because the store was near its quota.",
         () -> earlyCompaction == null ? 0 : earlyCompaction.count(),
         "rowan_quota_compactions");
+    register.gauge(
+        "Estimated heap usage of the key index.",
+        () -> state.index().view().bytes().heap(),
+        "rowan_index_memory_bytes");
+    register.gauge(
+        "Heap that is available to the key index.",
+        host.memory()::indexBytes,
+        "rowan_index_memory_max_bytes");
     register.info(
         "etcd_server_id", "Member ID.", "server_id", Long.toHexString(role.identity().memberId()));
     register.info("etcd_server_version", "Version of etcd's API.", "server_version", Version.ETCD);

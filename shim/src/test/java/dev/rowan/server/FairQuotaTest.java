@@ -13,6 +13,7 @@ import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.rowan.store.StoreInternals;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Host;
@@ -340,7 +341,7 @@ final class FairQuotaTest {
   })
   void floodOfSmallValuesIsRefusedBeforeItFillsTheHeap(String keys, String owner, String neighbour)
       throws Exception {
-    indexBytes = 64 << 10;
+    indexBytes = 80 << 10;
     try (LocalServer server = start("--quota-policy=fair")) {
       IntStream.range(0, 200).forEach(i -> put(server, PODS + i, "x").join());
 
@@ -362,6 +363,54 @@ final class FairQuotaTest {
       compact(server, put(server, LEASE, "x").join());
 
       assertThat(put(server, keys.formatted(0), "x").join()).isPositive();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "/registry/kind%2$d/a/o%1$d, /registry/kind",
+    "/tenant-%d/key, the store has",
+    "key-%d, the store has"
+  })
+  void floodWithoutALargeOwnerIsRefusedWhenTheMemoryIsExhausted(String keys, String owner)
+      throws Exception {
+    indexBytes = 80 << 10;
+    try (LocalServer server = start("--quota-policy=fair")) {
+      var _ = put(server, PODS + "old", "x").join();
+      IntStream.range(0, 50).forEach(i -> put(server, LEASE + i, "x").join());
+
+      assertThatThrownBy(() ->
+              IntStream.range(0, 1_000)
+                  .forEach(i -> put(server, keys.formatted(i, i % 8), "x").join()))
+          .hasMessageContainingAll(": " + owner, "too many keys or revisions");
+
+      assertThat(server.store().resources(ByteString.EMPTY, _ -> true).getQuota().getRefusedList())
+          .isNotEmpty();
+      assertThat(put(server, PODS + "new", "x").join()).isPositive();
+      assertThat(put(server, LEASE + 0, "y").join()).isPositive();
+      assertThat(put(server, "/registry/masterleases/192.0.2.1", "x").join()).isPositive();
+
+      delete(server, keys.substring(0, keys.indexOf('%')));
+      compact(server, put(server, "compact_rev_key", "1").join());
+
+      assertThat(put(server, keys.formatted(0, 0), "x").join()).isPositive();
+    }
+  }
+
+  @Test
+  void floodOfEtcdLeasesIsRefusedBeforeItFillsTheHeap() throws Exception {
+    indexBytes = 80 << 10;
+    try (LocalServer server = start("--quota-policy=fair")) {
+      var leases = LeaseGrpc.newBlockingStub(server.channel());
+      var grant = LeaseGrantRequest.newBuilder().setTTL(3600).build();
+      long first = leases.leaseGrant(grant).getID();
+
+      assertThatThrownBy(() -> IntStream.range(0, 400).forEach(_ -> leases.leaseGrant(grant)))
+          .hasMessageContaining("leases use too much memory");
+
+      var _ = leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(first).build());
+      assertThat(leases.leaseGrant(grant).getID()).isPositive();
+      assertThat(put(server, PODS + "new", "x").join()).isPositive();
     }
   }
 

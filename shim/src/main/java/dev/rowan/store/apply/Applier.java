@@ -32,7 +32,6 @@ import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.store.alarm.Alarms;
 import dev.rowan.store.alarm.DowngradeJob;
 import dev.rowan.store.auth.AuthAdmin;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.lease.Lessor;
 import dev.rowan.store.lease.Lessor.Lease;
@@ -303,11 +302,11 @@ public final class Applier {
    * Returns as many leases from the front of the list as can have their keys deleted in one commit,
    * and at least one. The next check for expired leases finds the rest.
    */
-  private static List<Lease> withinChangeLimit(List<Lease> ended) {
+  private List<Lease> withinChangeLimit(List<Lease> ended) {
     long keys = 0;
     for (int i = 0; i < ended.size(); i++) {
       keys += ended.get(i).keys().size();
-      if (i > 0 && keys > MemoryBudget.CHANGES_MAX) {
+      if (i > 0 && keys > txns.changesMax()) {
         return ended.subList(0, i);
       }
     }

@@ -2,6 +2,7 @@ package dev.rowan.store.apply;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.dialects.LogException;
@@ -110,12 +111,19 @@ public final class TxnApplier {
     }
   }
 
+  /** Returns the number of keys that one command may change. */
+  long changesMax() {
+    return Math.min(MemoryBudget.CHANGES_MAX, quota == null ? Long.MAX_VALUE : quota.changesMax());
+  }
+
   private void checkChangeCount(long changes) {
-    if (quota != null) {
-      quota.admitChanges(changes);
-    }
-    if (changes > MemoryBudget.CHANGES_MAX) {
-      throw EtcdError.TOO_MANY_OPS.exception();
+    long most = changesMax();
+    if (changes > most) {
+      String remedy =
+          "the server has enough free memory to change %d keys in one revision. Delete the keys in parts, or attach fewer to a lease"
+              .formatted(most);
+      EtcdException refusal = EtcdError.TOO_MANY_OPS.exception();
+      throw quota == null ? refusal : refusal.with(remedy, false);
     }
   }
 

@@ -1,7 +1,6 @@
 package dev.rowan.store.quota;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.etcdserverpb.PutRequest;
@@ -163,7 +162,7 @@ public final class FairQuota {
       KeyEntry before = entry == null || entry.deleted() ? null : entry;
       costBytes += bytes(put, before);
       QuotaRefusals.Reason reason = overLimit(put, bytes(put, before), limitedBytes, view);
-      reason = reason != null ? reason : memory.overuse(put.getKey(), view);
+      reason = reason != null ? reason : memory.overuse(put, view);
       QuotaRefusals.Offence offence = offence(put, usedBytes, view);
       reason = reason != null ? reason : offence;
       if (reason != null || usedBytes + costBytes >= QuotaLevel.WRITES_END.of(quotaBytes)) {
@@ -185,25 +184,17 @@ public final class FairQuota {
         && (long) leases * KeyEntry.ROW_BYTES > quotaBytes / LEASE_FLOOD_DIVISOR) {
       throw refusals.refuse(new QuotaRefusals.Leases(leases), false);
     }
+    if (memory.isFilledByLeases(leases, batch.view())) {
+      throw refusals.refuse(new QuotaRefusals.LeasesOverMemory(leases), false);
+    }
     if (usedBytes >= QuotaLevel.CLEANUP_ENDS.of(quotaBytes) && !expectsRoom(batch.view())) {
       throw refusals.refuse(new QuotaRefusals.Full(), false);
     }
   }
 
-  /**
-   * Refuses a request that changes more keys than fit in memory, such as the deletion of a whole
-   * flood.
-   */
-  public void admitChanges(long changes) {
-    long most = memory.changesMax(index.view());
-    if (changes > most) {
-      throw EtcdError.TOO_MANY_OPS
-          .exception()
-          .with(
-              "the server has enough free memory to change %d keys in one revision. Delete the keys in parts, or attach fewer to a lease"
-                  .formatted(most),
-              false);
-    }
+  /** Returns the number of keys that one command can change in the free memory. */
+  public long changesMax() {
+    return memory.changesMax(index.view());
   }
 
   private static boolean isCompactorWrite(List<PutRequest> puts) {
@@ -462,8 +453,7 @@ public final class FairQuota {
           .forEach((owner, excess) -> {
             KeyIndexView.Bytes bytes = owner.bytes(view);
             // A key prefix that has grown only through routine updates isn't reported, because its
-            // writes are at most
-            // delayed until the next compaction.
+            // writes are at most delayed until the next compaction.
             if (bytes.reclaimable() <= excess || owner.singleKey() || refusals.wasRefused(owner)) {
               state.addRefused(owner.message(bytes.kept()));
             }

@@ -1,6 +1,7 @@
 package dev.rowan.store.quota;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.KeyIndexView;
 import java.util.List;
@@ -12,16 +13,25 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A large owner is refused once the whole index has reached the level for that kind of owner.
  * Narrower owners have lower levels, so that a flood in one namespace stops before it affects its
- * whole resource, even though deleting the flood takes more memory until the next compaction. The
- * levels are fractions of the budget.
+ * whole resource. A flood without a large owner is stopped when the budget is exhausted. The levels
+ * are fractions of the budget.
  */
 record IndexMemory(long budgetBytes) {
-  /** An owner with a smaller fraction of the budget is never refused. */
-  private static final double LARGE_OWNER = 0.35;
+  /** An owner with a smaller fraction of the budget is refused only if the budget is exhausted. */
+  private static final double LARGE_OWNER = 0.4;
 
-  private static final double KEY_LEVEL = 0.6;
-  private static final double NAMESPACE_LEVEL = 0.7;
-  private static final double RESOURCE_LEVEL = 0.85;
+  /** An existing resource with a smaller fraction of the budget is never refused. */
+  private static final double SMALL_RESOURCE = 1.0 / 64;
+
+  private static final double KEY_LEVEL = 0.7;
+  private static final double NAMESPACE_LEVEL = 0.8;
+  private static final double RESOURCE_LEVEL = 0.9;
+
+  /** etcd leases with a smaller fraction of the budget are never refused. */
+  private static final double MANY_LEASES = 0.1;
+
+  /** The heap that an etcd lease uses, excluding its keys. */
+  private static final long LEASE_BYTES = 250;
 
   /** Twice the number of keys that kube-apiserver attaches to one lease. */
   private static final int CHANGES_ALWAYS_ALLOWED = 2_000;
@@ -29,6 +39,15 @@ record IndexMemory(long budgetBytes) {
   /** Returns whether the index is large enough for any owner to be refused. */
   boolean isScarce(KeyIndexView view) {
     return view.bytes().heap() >= KEY_LEVEL * budgetBytes;
+  }
+
+  /** Returns the reason to refuse a put, or null if there is none. */
+  QuotaRefusals.@Nullable OverMemory overuse(PutRequest put, KeyIndexView view) {
+    QuotaRefusals.OverMemory over = overuse(put.getKey(), view);
+    // A starting kube-apiserver writes its lease to a resource that may have no other keys.
+    return over != null && over.owner().equals(KeyOwner.STORE) && Exemption.isLease(put)
+        ? null
+        : over;
   }
 
   /** Returns the reason to refuse a write to a key, or null if there is none. */
@@ -47,7 +66,23 @@ record IndexMemory(long budgetBytes) {
         }
       }
     }
-    return null;
+    return view.bytes().heap() >= budgetBytes ? whenExhausted(owners.getFirst(), view) : null;
+  }
+
+  private QuotaRefusals.@Nullable OverMemory whenExhausted(KeyOwner resource, KeyIndexView view) {
+    // A flood may use a new resource for every key, so these are charged to the whole store.
+    KeyOwner owner = resource.bytes(view).heap() == 0 ? KeyOwner.STORE : resource;
+    long bytes = owner.bytes(view).heap();
+    return bytes >= SMALL_RESOURCE * budgetBytes
+        ? new QuotaRefusals.OverMemory(owner, bytes, budgetBytes)
+        : null;
+  }
+
+  /** Returns whether this number of etcd leases would leave too little memory for the keys. */
+  boolean isFilledByLeases(int leases, KeyIndexView view) {
+    long bytes = leases * LEASE_BYTES;
+    return bytes >= MANY_LEASES * budgetBytes
+        && bytes + view.bytes().heap() >= KEY_LEVEL * budgetBytes;
   }
 
   /** Returns the number of keys that one request can change in the remaining memory. */

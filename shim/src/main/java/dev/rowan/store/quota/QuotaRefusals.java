@@ -65,6 +65,9 @@ final class QuotaRefusals {
   /** The store has been filled by etcd leases, which don't belong to any key prefix. */
   record Leases(int count) implements Reason {}
 
+  /** The etcd leases are about to fill the heap. */
+  record LeasesOverMemory(int count) implements Reason {}
+
   /** The store has no room for this kind of write. */
   record Full() implements Reason {}
 
@@ -128,6 +131,9 @@ final class QuotaRefusals {
       case OverLimit(var owner, long bytes, long limitBytes) ->
           "this write would exceed the limit of %s for %s, which holds %s with old revisions. %s, or when --quota-limits is raised"
               .formatted(size(limitBytes), owner.text(), size(bytes), REMEDY);
+      case OverMemory over when over.owner.equals(KeyOwner.STORE) ->
+          "the store has too many keys or revisions for the %s of memory for the key index. Delete unneeded keys and compact, or give the server more memory"
+              .formatted(size(over.budgetBytes));
       case OverMemory(var owner, long bytes, long budgetBytes) ->
           "%s has too many keys or revisions, which use %s of the %s of memory for the key index. %s, or when the server gets more memory"
               .formatted(owner.text(), size(bytes), size(budgetBytes), REMEDY);
@@ -136,6 +142,9 @@ final class QuotaRefusals {
               .formatted(offence.owner.text(), offence.sharePercent(), size(quotaBytes));
       case Leases(int leases) ->
           "%d leases have filled the store up to its reserve. Stop the client that grants them, and revoke them"
+              .formatted(leases);
+      case LeasesOverMemory(int leases) ->
+          "%d leases use too much memory. Stop the client that grants them and revoke them, or give the server more memory"
               .formatted(leases);
       case Full _ ->
           "the store is full (quota %s). Delete what isn't needed, or raise --quota-backend-bytes"

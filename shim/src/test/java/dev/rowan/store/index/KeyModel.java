@@ -112,7 +112,7 @@ final class KeyModel {
       }
       live += live(key) ? newest : 0;
       long copies = live(key) && rows(key).getLast().leaseId() != 0 ? 2 : 1;
-      heap += copies * (80 + key.length) + 24L * (rows(key).size() - 1);
+      heap += copies * (80 + key.length) + 24L * (rows(key).size() - (live(key) ? 0 : 1));
     }
     return new KeyIndexView.Bytes(live, kept, heap);
   }
