@@ -10,12 +10,9 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.store.StoreConfig;
-import dev.rowan.store.model.LeaseRows;
 import dev.rowan.store.model.Origin;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -28,9 +25,6 @@ import org.slf4j.LoggerFactory;
 /**
  * Imports kine's current keys from its database, with the revisions at which they were created and
  * last modified. The new store is compacted at kine's latest revision.
- *
- * <p>In kine, the ID of a lease is its TTL. The import grants a lease with the same ID, so that its
- * keys expire one TTL after the import, and clients can keep using the ID.
  */
 public final class KineImport {
   private static final Logger LOG = LoggerFactory.getLogger(KineImport.class);
@@ -228,18 +222,14 @@ public final class KineImport {
   /** Copies kine's keys and leases into the target, and returns kine's revision. */
   private static long copy(Endpoint from, RestoreTarget target, Progress progress)
       throws LogException {
-    Set<Long> leases = new TreeSet<>();
+    var leases = new KineLeases();
     try (KineTable table = from.openKine()) {
       table.rows(row -> {
-        target.add(row);
-        if (row.leaseId() != 0) {
-          leases.add(row.leaseId());
-        }
+        target.add(leases.attach(row));
         progress.at(row.revision(), table.revision());
       });
-      for (long seconds : leases) {
-        target.add(
-            new MetaRow(LeaseRows.BUCKET, LeaseRows.id(seconds), LeaseRows.blob(seconds, seconds)));
+      for (MetaRow lease : leases.rows()) {
+        target.add(lease);
       }
       return table.revision();
     }

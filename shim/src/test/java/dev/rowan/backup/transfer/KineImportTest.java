@@ -2,6 +2,7 @@ package dev.rowan.backup.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.CommandException;
@@ -13,7 +14,12 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.etcdserverpb.LeaseLeasesRequest;
+import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.model.LeaseRows;
+import dev.rowan.store.request.Command;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -228,5 +234,35 @@ class KineImportTest {
     RestoreReport imported = KineImport.read(kine(), target(), Progress.IGNORED);
 
     assertThat(imported.text("imported")).contains("--max-request-bytes").endsWith(":\n  /large\n");
+  }
+
+  @Test
+  void keysWithTheSameTtlAreSpreadOverSmallLeases() throws Exception {
+    makeTable();
+    try (Connection connection = connect();
+        Statement statement = connection.createStatement()) {
+      statement.execute(
+          "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 2500)"
+              + " INSERT INTO kine SELECT i, '/events/' || i, 1, 0, 0, 0, 3660, 'v', NULL FROM n");
+    }
+    row(2501, "/masterleases/a", true, false, 0, 15);
+
+    var _ = KineImport.read(kine(), target(), Progress.IGNORED);
+
+    try (var store = new SmallStore(target().open(true))) {
+      List<LeaseTimeToLiveResponse> leases =
+          store
+              .run(new Command.LeaseLeases(LeaseLeasesRequest.getDefaultInstance()))
+              .getLeasesList()
+              .stream()
+              .map(lease -> LeaseTimeToLiveRequest.newBuilder().setID(lease.getID()).setKeys(true))
+              .map(request -> store.run(new Command.LeaseTimeToLive(request.build())))
+              .toList();
+      assertThat(leases)
+          .extracting(LeaseTimeToLiveResponse::getGrantedTTL, LeaseTimeToLiveResponse::getKeysCount)
+          .containsExactlyInAnyOrder(
+              tuple(3660L, 1000), tuple(3660L, 1000), tuple(3660L, 500), tuple(15L, 1));
+      assertThat(leases).extracting(LeaseTimeToLiveResponse::getID).contains(3660L, 15L);
+    }
   }
 }
