@@ -122,6 +122,22 @@ final class ArchiverTest extends BackedUpStores {
   }
 
   @Test
+  void backupContinuesAfterAnAbortedUploadClosedItsFile() throws Exception {
+    Machine machine = start("a");
+    machine.put("a", "1");
+    machine.bucket.aborted = call -> call.startsWith("put 000001-");
+    machine.tick();
+    assertThat(machine.error(BackupTask.SEGMENT)).startsWith("aborted");
+    machine.bucket.repair();
+    machine.put("b", "2");
+
+    machine.tick(3);
+
+    assertThat(restored(null)).isEqualTo(machine.content());
+    assertThat(machine.error(BackupTask.SEGMENT)).isNull();
+  }
+
+  @Test
   void uploadWhoseResponseWasLostIsRetriedUnchanged() throws Exception {
     Machine machine = start("a");
     machine.put("a", "1");

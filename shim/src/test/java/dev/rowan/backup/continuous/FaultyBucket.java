@@ -1,9 +1,12 @@
 package dev.rowan.backup.continuous;
 
+import static org.assertj.core.api.Assertions.catchIOException;
+
 import com.google.common.io.ByteSource;
 import com.google.common.io.ByteStreams;
 import dev.rowan.backup.bucket.Bucket;
 import dev.rowan.backup.bucket.BucketException;
+import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -24,6 +27,9 @@ final class FaultyBucket implements Bucket {
 
   /** Selects the calls that take effect and then fail. A selected download is truncated. */
   volatile Predicate<String> responseLost = _ -> false;
+
+  /** Selects the uploads that are aborted by an interrupt while they read their content. */
+  volatile Predicate<String> aborted = _ -> false;
 
   /** Whether putIfAbsent overwrites existing objects, as it does on some servers. */
   volatile boolean unconditional;
@@ -60,6 +66,7 @@ final class FaultyBucket implements Bucket {
   void repair() {
     refused = _ -> false;
     responseLost = _ -> false;
+    aborted = _ -> false;
   }
 
   @Override
@@ -69,6 +76,12 @@ final class FaultyBucket implements Bucket {
 
   @Override
   public void put(String name, ByteSource content) throws BucketException {
+    if (aborted.test("put " + name)) {
+      Thread.currentThread().interrupt();
+      IOException failure = catchIOException(content::read);
+      var _ = Thread.interrupted();
+      throw new BucketException("aborted " + name, failure);
+    }
     call("put " + name, () -> bucket.put(name, content));
   }
 
