@@ -18,19 +18,23 @@ import dev.rowan.store.StoreInternals;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.store.request.Command;
 import dev.rowan.store.request.Credentials;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -432,6 +436,59 @@ final class FairQuotaTest {
       delete(server, PODS + 0);
       delete(server, PODS);
       assertThat(server.store().view().liveRows()).isEmpty();
+    }
+  }
+
+  static LongStream seeds() {
+    long first = Seed.get();
+    return LongStream.range(first, first + 8);
+  }
+
+  /** The flood continues after it is refused, and covers up to 256 existing resources evenly. */
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void indexStaysWithinItsReserveUnderAnyFlood(long seed) throws Exception {
+    var random = new SplittableRandom(seed);
+    int resources = 2 << Math.floorMod(seed, 8);
+    int namespaces = 1 << random.nextInt(8);
+    double updates = random.nextDouble(0.5);
+    indexBytes = 400 << 10;
+    try (LocalServer server = start("--quota-policy=fair")) {
+      var _ = put(server, LEASE, "x").join();
+      for (int round = 0; round < 8_000 / resources; round++) {
+        String name = random.nextDouble() < updates ? "a/b" : round % namespaces + "/" + round;
+        IntStream.range(0, resources)
+            .mapToObj(i -> put(server, "/registry/kind" + i + "/" + name, "x"))
+            .toList()
+            .forEach(write -> write.exceptionally(_ -> 0L).join());
+      }
+
+      assertThat(StoreInternals.state(server.store()).index().view().bytes().heap())
+          .isBetween(280L << 10, 425L << 10);
+      assertThat(put(server, LEASE, "y").join()).isPositive();
+      IntStream.range(0, 40).forEach(i -> put(server, LEASE + i, "x").join());
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"fair", "alarm"})
+  void leasesThatExpireTogetherAreRevokedInCommitsThatFitInMemory(String policy) throws Exception {
+    indexBytes = 2 << 20;
+    try (LocalServer server = start("--quota-policy=" + policy)) {
+      var sequencer = StoreInternals.sequencer(server.store());
+      for (long lease = 1; lease <= 4; lease++) {
+        var grant = LeaseGrantRequest.newBuilder().setID(lease).setTTL(3600).build();
+        var _ = LeaseGrpc.newBlockingStub(server.channel()).leaseGrant(grant);
+        IntStream.range(0, 1_000)
+            .mapToObj(i -> SmallStore.request(grant.getID() + "/" + i, "").setLease(grant.getID()))
+            .map(put -> sequencer.submit(new Command.Put(put.build())))
+            .toList()
+            .forEach(CompletableFuture::join);
+      }
+      var expireAll = new Command.ExpireLeases(500, Duration.ofHours(-2));
+
+      assertThat(sequencer.submit(expireAll).join()).isEqualTo(2);
+      assertThat(server.store().view().liveRows()).hasSize(2_000);
     }
   }
 }

@@ -69,6 +69,7 @@ public final class Applier {
   private final Identity identity;
   private final Renewals renewals;
   private final @Nullable FairQuota quota;
+  private final long changesThatFit;
   private final List<Consumer<Metrics>> metricUpdates = new ArrayList<>();
   private LeaseExpiries expiries = LeaseExpiries.NONE;
 
@@ -89,13 +90,19 @@ public final class Applier {
    * Creates an applier for one batch.
    *
    * @param quota null unless the quota policy is fair
+   * @param changesThatFit the number of keys that one commit can change in the free memory
    */
   public Applier(
-      PendingBatch pending, Identity identity, Renewals renewals, @Nullable FairQuota quota) {
+      PendingBatch pending,
+      Identity identity,
+      Renewals renewals,
+      @Nullable FairQuota quota,
+      long changesThatFit) {
+    this.changesThatFit = changesThatFit;
     this.quota = quota;
     this.pending = pending;
     this.leases = pending.leases();
-    this.txns = new TxnApplier(pending, identity, quota);
+    this.txns = new TxnApplier(pending, identity, quota, changesThatFit);
     this.mirror = new MirrorApplier(pending);
     this.meta = pending.metaState();
     this.access = new CommandAccess(pending.auth(), pending.leases());
@@ -306,7 +313,7 @@ public final class Applier {
     long keys = 0;
     for (int i = 0; i < ended.size(); i++) {
       keys += ended.get(i).keys().size();
-      if (i > 0 && keys > txns.changesMax()) {
+      if (i > 0 && keys > changesThatFit) {
         return ended.subList(0, i);
       }
     }

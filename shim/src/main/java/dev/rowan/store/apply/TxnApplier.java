@@ -37,7 +37,13 @@ public final class TxnApplier {
   private final Identity identity;
   private final @Nullable FairQuota quota;
 
-  TxnApplier(PendingBatch pending, Identity identity, @Nullable FairQuota quota) {
+  /** The number of keys that one request may change. */
+  private final long changesMax;
+
+  TxnApplier(
+      PendingBatch pending, Identity identity, @Nullable FairQuota quota, long changesThatFit) {
+    // Like etcd, the alarm policy attempts a request regardless of the free memory.
+    this.changesMax = quota == null ? MemoryBudget.CHANGES_MAX : changesThatFit;
     this.quota = quota;
     this.pending = pending;
     this.identity = identity;
@@ -111,17 +117,11 @@ public final class TxnApplier {
     }
   }
 
-  /** Returns the number of keys that one command may change. */
-  long changesMax() {
-    return Math.min(MemoryBudget.CHANGES_MAX, quota == null ? Long.MAX_VALUE : quota.changesMax());
-  }
-
   private void checkChangeCount(long changes) {
-    long most = changesMax();
-    if (changes > most) {
+    if (changes > changesMax) {
       String remedy =
           "the server has enough free memory to change %d keys in one revision. Delete the keys in parts, or attach fewer to a lease"
-              .formatted(most);
+              .formatted(changesMax);
       EtcdException refusal = EtcdError.TOO_MANY_OPS.exception();
       throw quota == null ? refusal : refusal.with(remedy, false);
     }

@@ -18,6 +18,7 @@ import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.failover.Failover;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
+import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.model.LeaseExpiries;
 import dev.rowan.store.quota.FairQuota;
 import dev.rowan.store.request.Command;
@@ -65,6 +66,7 @@ final class BatchCommit {
   private final LeaseGrace grace;
   private final Identity identity;
   private final Metrics metrics;
+  private final MemoryBudget memory;
   private final Clock hostClock;
   private final CommitClock clock;
   private final OutageLog outage;
@@ -105,6 +107,7 @@ final class BatchCommit {
     this.grace = grace;
     this.identity = identity;
     this.metrics = host.metrics();
+    this.memory = host.memory();
     this.hostClock = host.clock();
     this.clock = new CommitClock(hostClock::millis, hostClock::nanoTime);
     this.outage = new OutageLog("writes", hostClock::nanoTime);
@@ -273,7 +276,8 @@ final class BatchCommit {
     grace.extendLeases();
     grace.enterTerm(identity.term());
     try (PendingBatch pending = state.newBatch()) {
-      Applier applier = new Applier(pending, identity, renewals(), quota);
+      long changesThatFit = memory.changesThatFit(state.index().view().bytes().heap());
+      Applier applier = new Applier(pending, identity, renewals(), quota, changesThatFit);
       List<Runnable> responses = apply(one ? batch.subList(0, 1) : batch, applier, pending);
       if (responses == null) {
         return;

@@ -46,7 +46,10 @@ public record MemoryBudget(
   private static final long FEATURE_BYTES = 6L << 20;
 
   /** The heap that one change needs until its revision has been committed and published. */
-  public static final long CHANGE_BYTES = 700;
+  private static final long CHANGE_BYTES = 700;
+
+  /** Twice the number of keys that kube-apiserver attaches to one lease. */
+  private static final int CHANGES_ALWAYS_ALLOWED = 2_000;
 
   /**
    * The maximum number of keys that one request may change. It is normally the number of
@@ -86,6 +89,12 @@ public record MemoryBudget(
         Math.min(Integer.MAX_VALUE, Math.clamp(heap - reserved, heap / 4, heap / 2)),
         Math.min(MANIFEST_BYTES_MAX, heap / 4),
         Math.max(heap / 4, heap - reserved - cache - collectorHeadroom));
+  }
+
+  /** Returns the number of keys that one commit can change in the heap that the index leaves. */
+  public long changesThatFit(long indexUsedBytes) {
+    return Math.clamp(
+        (indexBytes - indexUsedBytes) / CHANGE_BYTES, CHANGES_ALWAYS_ALLOWED, CHANGES_MAX);
   }
 
   /**

@@ -192,11 +192,6 @@ public final class FairQuota {
     }
   }
 
-  /** Returns the number of keys that one command can change in the free memory. */
-  public long changesMax() {
-    return memory.changesMax(index.view());
-  }
-
   private static boolean isCompactorWrite(List<PutRequest> puts) {
     return puts.size() == 1
         && puts.getFirst().getKey().equals(COMPACTOR_KEY)
@@ -276,12 +271,8 @@ public final class FairQuota {
       return null;
     }
     List<KeyOwner> owners = new ArrayList<>(KeyOwner.of(put.getKey(), view).reversed());
-    if (offenders.containsKey(KeyOwner.STORE)
-        && owners.getLast().bytes(view).kept() == 0
-        && !Exemption.isLease(put)) {
-      // A flood may use a new resource prefix for every key, so a write to an empty resource is
-      // charged to the store as a whole.
-      owners.add(KeyOwner.STORE);
+    if (offenders.containsKey(KeyOwner.STORE) && !Exemption.isLease(put)) {
+      owners.add(owners.getLast().orStoreIfEmpty(view));
     }
     for (KeyOwner owner : owners) {
       Long excess = offenders.get(owner);

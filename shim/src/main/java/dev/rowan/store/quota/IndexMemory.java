@@ -2,7 +2,6 @@ package dev.rowan.store.quota;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.proto.etcdserverpb.PutRequest;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.KeyIndexView;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -20,8 +19,14 @@ record IndexMemory(long budgetBytes) {
   /** An owner with a smaller fraction of the budget is refused only if the budget is exhausted. */
   private static final double LARGE_OWNER = 0.4;
 
-  /** An existing resource with a smaller fraction of the budget is never refused. */
-  private static final double SMALL_RESOURCE = 1.0 / 64;
+  /** The fraction by which small resources may exceed the budget. */
+  private static final double RESERVE = 1.0 / 16;
+
+  /**
+   * Once the budget is exhausted, a resource is refused if it is as large as this fraction of the
+   * remaining reserve. The smallest resources are therefore refused last.
+   */
+  private static final double SMALL_RESOURCE = 0.25;
 
   private static final double KEY_LEVEL = 0.7;
   private static final double NAMESPACE_LEVEL = 0.8;
@@ -33,9 +38,6 @@ record IndexMemory(long budgetBytes) {
   /** The heap that an etcd lease uses, excluding its keys. */
   private static final long LEASE_BYTES = 250;
 
-  /** Twice the number of keys that kube-apiserver attaches to one lease. */
-  private static final int CHANGES_ALWAYS_ALLOWED = 2_000;
-
   /** Returns whether the index is large enough for any owner to be refused. */
   boolean isScarce(KeyIndexView view) {
     return view.bytes().heap() >= KEY_LEVEL * budgetBytes;
@@ -44,10 +46,13 @@ record IndexMemory(long budgetBytes) {
   /** Returns the reason to refuse a put, or null if there is none. */
   QuotaRefusals.@Nullable OverMemory overuse(PutRequest put, KeyIndexView view) {
     QuotaRefusals.OverMemory over = overuse(put.getKey(), view);
-    // A starting kube-apiserver writes its lease to a resource that may have no other keys.
-    return over != null && over.owner().equals(KeyOwner.STORE) && Exemption.isLease(put)
-        ? null
-        : over;
+    if (over == null || !Exemption.isLease(put)) {
+      return over;
+    }
+    // A starting kube-apiserver must create its leases, even if their resource is empty or the
+    // reserve is exhausted.
+    boolean small = over.bytes() < SMALL_RESOURCE * RESERVE * budgetBytes;
+    return small || over.owner().equals(KeyOwner.STORE) ? null : over;
   }
 
   /** Returns the reason to refuse a write to a key, or null if there is none. */
@@ -70,10 +75,10 @@ record IndexMemory(long budgetBytes) {
   }
 
   private QuotaRefusals.@Nullable OverMemory whenExhausted(KeyOwner resource, KeyIndexView view) {
-    // A flood may use a new resource for every key, so these are charged to the whole store.
-    KeyOwner owner = resource.bytes(view).heap() == 0 ? KeyOwner.STORE : resource;
+    KeyOwner owner = resource.orStoreIfEmpty(view);
     long bytes = owner.bytes(view).heap();
-    return bytes >= SMALL_RESOURCE * budgetBytes
+    double reserveBytes = (1 + RESERVE) * budgetBytes - view.bytes().heap();
+    return bytes >= SMALL_RESOURCE * reserveBytes
         ? new QuotaRefusals.OverMemory(owner, bytes, budgetBytes)
         : null;
   }
@@ -83,11 +88,5 @@ record IndexMemory(long budgetBytes) {
     long bytes = leases * LEASE_BYTES;
     return bytes >= MANY_LEASES * budgetBytes
         && bytes + view.bytes().heap() >= KEY_LEVEL * budgetBytes;
-  }
-
-  /** Returns the number of keys that one request can change in the remaining memory. */
-  long changesMax(KeyIndexView view) {
-    return Math.max(
-        CHANGES_ALWAYS_ALLOWED, (budgetBytes - view.bytes().heap()) / MemoryBudget.CHANGE_BYTES);
   }
 }

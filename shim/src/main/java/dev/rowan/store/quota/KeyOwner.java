@@ -75,6 +75,14 @@ record KeyOwner(ByteString prefix, boolean singleKey) {
     return view.bytes(range.from(), range.to());
   }
 
+  /**
+   * Returns the owner that is charged for a write to this resource. A flood may use a new resource
+   * for every key, so a write to an empty resource is charged to the whole store.
+   */
+  KeyOwner orStoreIfEmpty(KeyIndexView view) {
+    return bytes(view).kept() == 0 ? STORE : this;
+  }
+
   QuotaOwner.Builder message(long bytes) {
     return QuotaOwner.newBuilder().setPrefix(prefix).setSingleKey(singleKey).setBytes(bytes);
   }
