@@ -10,11 +10,15 @@ import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Embedded;
+import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
+import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
+import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.StatusRequest;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.rowanpb.HistoryGrpc;
 import dev.rowan.proto.rowanpb.HistoryResourcesRequest;
 import dev.rowan.proto.rowanpb.Resource;
@@ -86,10 +90,53 @@ final class FairQuotaIT {
     }
   }
 
+  @Test
+  @Suite.Databases
+  void instanceWithFullIndexSurvivesReload() {
+    String endpoint = PostgresServer.shared().newDatabase();
+    try (Server other = Embedded.over(endpoint);
+        Server flooded = Rowan.overWithHeap(endpoint, 128, "--quota-policy=fair");
+        Client onOther = other.client();
+        Client onFlooded = flooded.client()) {
+      assertThatThrownBy(() -> floodWithKeys(onFlooded)).hasMessageContaining("too many keys");
+
+      flooded.process().suspend();
+      try {
+        IntStream.range(0, 3).forEach(_ -> put(onOther, LEASE, "renewed"));
+        var _ = onOther.kv().compact(compaction(onOther).setPhysical(true).build());
+      } finally {
+        flooded.process().resume();
+      }
+
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(() -> assertThat(flooded.process().log()).contains("reloaded the store"));
+      put(onFlooded, LEASE, "renewed");
+      RangeRequest count = Requests.all().setCountOnly(true).build();
+      assertThat(onFlooded.kv().range(count).getCount())
+          .isEqualTo(onOther.kv().range(count).getCount());
+    }
+  }
+
+  private static void floodWithKeys(Client client) {
+    for (int batch = 0; batch < 10_000; batch++) {
+      TxnRequest.Builder txn = TxnRequest.newBuilder();
+      for (int i = 0; i < 128; i++) {
+        String key = "/registry/kind%d/team-a/%0200d".formatted(i % 8, batch * 128 + i);
+        txn.addSuccessBuilder().setRequestPut(Requests.put(key, "v"));
+      }
+      var _ = client.kv().txn(txn.build());
+    }
+  }
+
   private static void compact(Client client) {
+    var _ = client.kv().compact(compaction(client).build());
+  }
+
+  private static CompactionRequest.Builder compaction(Client client) {
     long revision =
         client.maintenance().status(StatusRequest.getDefaultInstance()).getHeader().getRevision();
-    var _ = client.kv().compact(CompactionRequest.newBuilder().setRevision(revision).build());
+    return CompactionRequest.newBuilder().setRevision(revision);
   }
 
   private void overInstances(String endpoint) {

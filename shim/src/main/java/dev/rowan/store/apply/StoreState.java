@@ -80,7 +80,7 @@ public final class StoreState {
             new OwnershipStore(),
             new Baseline());
     MetaLoader loader = new MetaLoader(meta, leaseGrace);
-    IndexLoader.Loaded loaded = IndexLoader.load(log, loader, host);
+    IndexLoader.Loaded loaded = IndexLoader.load(log, null, loader, host);
     attach(loaded.index().view(), meta.leases());
     meta.commit();
     return new StoreState(loaded.index(), values, loader, loaded.head());

@@ -206,7 +206,7 @@ final class LogReader {
    */
   private void reload(boolean continues) throws LogException {
     List<MetaRow> metaRows = new ArrayList<>();
-    IndexLoader.Loaded loaded = IndexLoader.load(revisionLog, metaRows::add, host);
+    IndexLoader.Loaded loaded = IndexLoader.load(revisionLog, state.index(), metaRows::add, host);
     Head read = loaded.head();
     if (continues) {
       ChangesPage.checkOrder(state.head(), read);

@@ -13,6 +13,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds a key index from an entire log with a merge sort, because inserting the rows in log order
@@ -28,6 +29,9 @@ import java.util.function.Consumer;
  *  runs    a3 c2,4      a6 b5 d7
  *  merged  a3,6 b5 c2,4 d7
  * </pre>
+ *
+ * <p>During a reload, the previous index keeps serving reads. The new index shares its keys and its
+ * unchanged entries, because the heap may be too small for two copies.
  */
 public final class IndexLoader implements CommitLog.LoadVisitor {
   private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
@@ -58,6 +62,7 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
    */
   private static final int TIGHT_RUN_RATIO = 16;
 
+  private final @Nullable KeyIndexView previous;
   private final Consumer<MetaRow> meta;
   private final Executor sorter;
   private final int chunkBytesMax;
@@ -74,7 +79,9 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
   /** A published index and the log head that it corresponds to. */
   public record Loaded(KeyIndex index, Head head) {}
 
-  IndexLoader(Consumer<MetaRow> meta, Executor sorter, int chunkBytesMax) {
+  IndexLoader(
+      @Nullable KeyIndex previous, Consumer<MetaRow> meta, Executor sorter, int chunkBytesMax) {
+    this.previous = previous == null ? null : previous.working();
     this.meta = meta;
     this.sorter = sorter;
     this.chunkBytesMax = chunkBytesMax;
@@ -83,22 +90,32 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
   /**
    * Builds the index from a log. A small log is sorted on the calling thread.
    *
+   * @param previous the index that the result will replace, or null. The calling thread must be its
+   *     writer, and must not change it again once this method has returned a result
    * @param meta receives the meta rows, on the calling thread
    */
-  public static Loaded load(CommitLog log, Consumer<MetaRow> meta, Host host) throws LogException {
-    return load(log, meta, task -> host.named("rowan-index", task).start());
+  public static Loaded load(
+      CommitLog log, @Nullable KeyIndex previous, Consumer<MetaRow> meta, Host host)
+      throws LogException {
+    return load(log, previous, meta, task -> host.named("rowan-index", task).start());
   }
 
   /** Builds the index from a log, entirely on the calling thread. */
   public static KeyIndex load(CommitLog log) throws LogException {
-    return load(log, _ -> {}, Runnable::run).index();
+    return load(log, null, _ -> {}, Runnable::run).index();
   }
 
-  private static Loaded load(CommitLog log, Consumer<MetaRow> meta, Executor sorter)
+  private static Loaded load(
+      CommitLog log, @Nullable KeyIndex previous, Consumer<MetaRow> meta, Executor sorter)
       throws LogException {
-    IndexLoader loader = new IndexLoader(meta, sorter, CHUNK_BYTES);
-    Head head = log.load(loader);
-    return new Loaded(loader.finish(head), head);
+    IndexLoader loader = new IndexLoader(previous, meta, sorter, CHUNK_BYTES);
+    try {
+      Head head = log.load(loader);
+      return new Loaded(loader.finish(head), head);
+    } finally {
+      // The sorter appends to shared entries, so it must stop before their writer resumes.
+      loader.sorted.exceptionally(_ -> null).join();
+    }
   }
 
   @Override
@@ -148,7 +165,7 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
   }
 
   /** Turns a chunk into a run. The sort is stable, so the rows of each key stay in log order. */
-  private static KeyEntry[] sort(KeyEntry[] rows) {
+  private KeyEntry[] sort(KeyEntry[] rows) {
     Arrays.sort(rows, IndexLoader::compare);
     int size = 0;
     for (KeyEntry row : rows) {
@@ -158,12 +175,20 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
         rows[size++] = row;
       }
     }
+    for (int i = 0; i < size; i++) {
+      rows[i] = shared(rows[i]);
+    }
     return trimmed(rows, size);
+  }
+
+  private KeyEntry shared(KeyEntry entry) {
+    KeyEntry known = previous == null ? null : previous.get(entry.key());
+    return known == null ? entry : entry.reusing(known);
   }
 
   /** Merges two runs, which can't be used afterwards. */
   @SuppressWarnings("NullAway") // The cleared elements are never read.
-  private static KeyEntry[] merge(KeyEntry[] older, KeyEntry[] newer) {
+  private KeyEntry[] merge(KeyEntry[] older, KeyEntry[] newer) {
     KeyEntry[] merged = new KeyEntry[older.length + newer.length];
     int size = 0;
     int next = 0;
@@ -174,7 +199,7 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
         merged[size++] = older[next++];
       }
       if (order == 0) {
-        entry = older[next].followedBy(entry);
+        entry = shared(older[next].followedBy(entry));
         // Release the merged entries now, or the heap would hold two copies of all revisions until
         // the merge has finished.
         older[next++] = null;

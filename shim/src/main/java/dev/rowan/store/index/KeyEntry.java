@@ -106,6 +106,24 @@ public final class KeyEntry {
         later.leaseId);
   }
 
+  /**
+   * Returns an entry with the same contents as this one that reuses the memory of another entry for
+   * the same key. Row ids alone don't prove that the two are equal, because a database that has
+   * lost writes can assign them again.
+   */
+  KeyEntry reusing(KeyEntry other) {
+    boolean equal =
+        id == other.id
+            && bytes == other.bytes
+            && createRevision == other.createRevision
+            && version == other.version
+            && leaseId == other.leaseId
+            && Arrays.equals(history, 0, 2 * count, other.history, 0, 2 * other.count);
+    return equal
+        ? other
+        : new KeyEntry(other.key, history, count, bytes, id, createRevision, version, leaseId);
+  }
+
   private static int grown(int length) {
     return length + (length >> 1) + 1;
   }

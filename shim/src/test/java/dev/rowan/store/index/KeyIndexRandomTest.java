@@ -65,7 +65,7 @@ class KeyIndexRandomTest {
     try (ExecutorService sorter = Executors.newFixedThreadPool(2)) {
       for (int batch = 0; batch < 300; batch++) {
         if (batch % 20 == 0) {
-          index.replaceBy(load(new IndexLoader(_ -> {}, sorter, chunkBytes)));
+          index.replaceBy(load(new IndexLoader(null, _ -> {}, sorter, chunkBytes)));
         }
         if (batch % 10 == 0) {
           new KeyIndexChecker(index.view(), published).check(random, keys, 5);
@@ -73,6 +73,46 @@ class KeyIndexRandomTest {
         changeBatch(random, keys, batch < 240 ? 90 : 15);
       }
     }
+  }
+
+  /** The stale index is sometimes behind the log, and sometimes has rows that the log has lost. */
+  @ParameterizedTest
+  @CsvSource({"1, 100", "3, 100", "4, 3000"})
+  void reloadMatchesTheLogAndLeavesTheStaleViewIntact(int keyBytesMax, int chunkBytes) {
+    Random random = new Random(SEED + keyBytesMax + chunkBytes);
+    Keys keys = new Keys(keyBytesMax);
+    for (int round = 0; round < 60; round++) {
+      KeyIndex stale = load(new IndexLoader(null, _ -> {}, Runnable::run, chunkBytes));
+      KeyModel staleModel = model.copy();
+      int lostRevisions = random.nextInt(2) * random.nextInt(20);
+      for (int lost = 1; lost <= lostRevisions; lost++) {
+        byte[] key = keys.any(random);
+        KeyModel.Row row = staleModel.put(key, RowId.of(revision + lost, 0), random.nextInt(3));
+        stale.put(key, row.id(), row.leaseId(), row.valueBytes());
+      }
+      stale.publish(revision + lostRevisions, compactRevision, revision);
+      changeBatch(random, keys, 80);
+
+      index.replaceBy(load(new IndexLoader(stale, _ -> {}, Runnable::run, chunkBytes)));
+
+      new KeyIndexChecker(index.view(), published).check(random, keys, 5);
+      changeBatch(random, keys, 80);
+      new KeyIndexChecker(stale.view(), staleModel).check(random, keys, 5);
+    }
+  }
+
+  @Test
+  void reloadSharesTheUnchangedEntries() {
+    Random random = new Random(SEED);
+    for (int batch = 0; batch < 30; batch++) {
+      changeBatch(random, new Keys(4), 80);
+    }
+
+    KeyIndex reloaded = load(new IndexLoader(index, _ -> {}, Runnable::run, 1000));
+
+    assertThat(model.keys(new byte[0], null))
+        .isNotEmpty()
+        .allSatisfy(key -> assertThat(reloaded.get(key)).isSameAs(index.get(key)));
   }
 
   /** Passes the model's rows to a loader, in log order. */
