@@ -25,6 +25,7 @@ import dev.rowan.store.request.LinearizableRead;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -79,7 +80,7 @@ record KvReads(
 
   private void rangeNow(
       RangeRequest request, ReadPermit permit, StreamObserver<RangeResponse> reply) {
-    Found found = isShort(request) ? find(request) : null;
+    Found found = isShort(request) ? find(request, _ -> {}) : null;
     if (found != null && found.selection.ids().length <= EVENT_LOOP_ROWS_MAX) {
       @Nullable KeyValue[] rows = values.cached(found.selection.ids());
       if (!hasMissingRow(rows)) {
@@ -121,9 +122,10 @@ record KvReads(
         || index.view().count(range.from(), range.to()) <= EVENT_LOOP_ROWS_MAX;
   }
 
-  private Found find(RangeRequest request) {
+  private Found find(RangeRequest request, IntConsumer reserve) {
     KeyIndexView view = index.view();
-    return new Found(view, Selection.of(request, view, view.revision(), view.compactRevision()));
+    return new Found(
+        view, Selection.of(request, view, view.revision(), view.compactRevision(), reserve));
   }
 
   /**
@@ -139,8 +141,8 @@ record KvReads(
       Readers.Reply<RangeResponse> reply)
       throws LogException {
     for (int attempt = 1; ; attempt++) {
-      Found found = attempt == 1 && first != null ? first : find(request);
       try (ResponseRows read = new ResponseRows(values, reply::progress)) {
+        Found found = attempt == 1 && first != null ? first : find(request, read::reserve);
         @Nullable KeyValue[] rows = read.read(found.selection.ids());
         // Rows can be overwritten, compacted and pruned during a read. If any are missing, a read
         // of the latest state is retried.
@@ -216,7 +218,7 @@ record KvReads(
     for (int attempt = 1; ; attempt++) {
       KeyIndexView view = index.view();
       try {
-        return TxnApplier.read(request, new ReadView.Published(view, rows::read))
+        return TxnApplier.read(request, new ReadView.Published(view, rows))
             .setHeader(identity.header(view.revision()))
             .build();
       } catch (EtcdException rejection) {

@@ -106,7 +106,8 @@ final class RangeStream {
 
   private void sendChunk() throws LogException {
     KeyIndexView now = reads.index().view();
-    Selection selection = Selection.of(chunkRequest(), now, now.revision(), now.compactRevision());
+    Selection selection =
+        Selection.of(chunkRequest(), now, now.revision(), now.compactRevision(), _ -> {});
     @Nullable KeyValue[] rows = new KeyValue[selection.ids().length];
     long bytesMax = rows.length > 1 ? reads.values().pieceBytes() : Long.MAX_VALUE;
     if (!reads.values().read(selection.ids(), rows, bytesMax)) {

@@ -197,10 +197,7 @@ final class StoreParts {
                 new ReadGate(index, sequencer, timeout, host),
                 new LogPoller(shared, index, sequencer, host, cluster::fellBehind))
             : null;
-    // The memory limit for watch events is half the limit for other responses, because encoding an
-    // event copies its value.
-    long eventBytes = host.memory().responseBytes() / 2;
-    var watched = new WatchedStore(identity, index, state.values(), host.metrics(), eventBytes);
+    var watched = new WatchedStore(identity, index, state.values(), host.metrics());
     hub = new WatchHub(watched, threads.largeReads(), config.progressInterval(), host);
     var longTasks = new LongTasks(threads.largeReads());
     compactionHashes =

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.base.Strings;
 import com.google.protobuf.ByteString;
 import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.PostgresServer;
@@ -28,9 +29,14 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests that all instances or quorum members enforce the quota against a flood of writes, even
@@ -98,7 +104,7 @@ final class FairQuotaIT {
         Server flooded = Rowan.overWithHeap(endpoint, 128, "--quota-policy=fair");
         Client onOther = other.client();
         Client onFlooded = flooded.client()) {
-      assertThatThrownBy(() -> floodWithKeys(onFlooded)).hasMessageContaining("too many keys");
+      assertThatThrownBy(() -> floodWithKeys(onFlooded, 200)).hasMessageContaining("too many keys");
 
       flooded.process().suspend();
       try {
@@ -118,11 +124,33 @@ final class FairQuotaIT {
     }
   }
 
-  private static void floodWithKeys(Client client) {
+  @ParameterizedTest
+  @EnumSource
+  @Suite.Clients
+  void serverWithFullIndexSurvivesConcurrentLargeReads(LargeRead read) {
+    try (Server server = Rowan.withHeap(128, "--quota-policy=fair");
+        Client client = server.client();
+        ExecutorService readers = Executors.newVirtualThreadPerTaskExecutor()) {
+      assertThatThrownBy(() -> floodWithKeys(client, 8)).hasMessageContaining("too many keys");
+
+      Stream.generate(() -> CompletableFuture.runAsync(() -> read.runOn(client), readers))
+          .limit(4)
+          .toList()
+          .forEach(CompletableFuture::join);
+
+      put(client, LEASE, "renewed");
+      assertThat(client.kv().range(Requests.all().setLimit(10_000).build()).getKvsCount())
+          .isEqualTo(10_000);
+    }
+  }
+
+  private static void floodWithKeys(Client client, int digits) {
     for (int batch = 0; batch < 10_000; batch++) {
       TxnRequest.Builder txn = TxnRequest.newBuilder();
       for (int i = 0; i < 128; i++) {
-        String key = "/registry/kind%d/team-a/%0200d".formatted(i % 8, batch * 128 + i);
+        String key =
+            "/registry/kind%d/team-a/%s"
+                .formatted(i % 8, Strings.padStart(Integer.toString(batch * 128 + i), digits, '0'));
         txn.addSuccessBuilder().setRequestPut(Requests.put(key, "v"));
       }
       var _ = client.kv().txn(txn.build());

@@ -241,6 +241,11 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
   }
 
   @Override
+  public void reserve(int rowCount) {
+    rows.reserve(rowCount);
+  }
+
+  @Override
   public ByteString value(KeyEntry entry) throws LogException {
     return Objects.requireNonNull(values(new long[] {entry.id()})[0]).getValue();
   }

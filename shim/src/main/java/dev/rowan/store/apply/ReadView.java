@@ -44,13 +44,11 @@ public interface ReadView {
    */
   @Nullable KeyValue[] values(long[] ids) throws LogException;
 
-  /** Reads rows by their ids. */
-  interface Rows {
-    @Nullable KeyValue[] read(long[] ids) throws LogException;
-  }
+  /** See {@link ResponseRows#reserve}. */
+  void reserve(int rowCount);
 
   /** A published view, together with a reader for the values of its rows. */
-  record Published(KeyIndexView view, Rows rows) implements ReadView {
+  record Published(KeyIndexView view, ResponseRows rows) implements ReadView {
     @Override
     public long revision() {
       return view.revision();
@@ -70,6 +68,11 @@ public interface ReadView {
     @Override
     public @Nullable KeyValue[] values(long[] ids) throws LogException {
       return rows.read(ids);
+    }
+
+    @Override
+    public void reserve(int rowCount) {
+      rows.reserve(rowCount);
     }
   }
 }

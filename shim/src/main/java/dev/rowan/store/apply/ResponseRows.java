@@ -38,11 +38,17 @@ public final class ResponseRows implements AutoCloseable {
    */
   private static final int SMALL_RESPONSE_DIVISOR = 64;
 
+  /** The heap that a row needs if it has no value and shares its key with the index. */
+  private static final long BARE_ROW_BYTES = 96;
+
   private final ValueCache values;
   private final Runnable progress;
   private final long bytesMax;
   private final boolean events;
   private long bytes;
+
+  /** The part of {@link #bytes} that was reserved for rows that haven't been read. */
+  private long reservedBytes;
 
   /** Thrown if there is not enough memory for a response. */
   public static final class NoMemory extends StatusRuntimeException {
@@ -62,7 +68,7 @@ public final class ResponseRows implements AutoCloseable {
   }
 
   public ResponseRows(ValueCache values, Runnable progress) {
-    this(values, progress, values.responseBytesMax);
+    this(values, progress, values.responseBytesMax());
   }
 
   /**
@@ -74,9 +80,12 @@ public final class ResponseRows implements AutoCloseable {
     this(values, progress, bytesMax, false);
   }
 
-  /** Creates a reader for the rows of a watcher's events. */
-  public static ResponseRows ofEvents(ValueCache values, long bytesMax) {
-    return new ResponseRows(values, () -> {}, bytesMax, true);
+  /**
+   * Creates a reader for the rows of a watcher's events. Their limit is half of that for other
+   * responses, because encoding an event copies its value.
+   */
+  public static ResponseRows ofEvents(ValueCache values) {
+    return new ResponseRows(values, () -> {}, values.responseBytesMax() / 2, true);
   }
 
   private ResponseRows(ValueCache values, Runnable progress, long bytesMax, boolean events) {
@@ -84,6 +93,15 @@ public final class ResponseRows implements AutoCloseable {
     this.values = values;
     this.progress = progress;
     this.bytesMax = bytesMax;
+  }
+
+  /**
+   * Reserves the minimum memory for rows that are being selected from the index. A response that
+   * contains only keys needs nothing more.
+   */
+  public void reserve(int rows) {
+    reservedBytes += rows * BARE_ROW_BYTES;
+    count(rows * BARE_ROW_BYTES);
   }
 
   /** Returns the rows with the given ids, with null for each row that has been pruned. */
@@ -117,7 +135,9 @@ public final class ResponseRows implements AutoCloseable {
       System.arraycopy(rows, 0, found, from, rows.length);
       from = to;
       long more = ValueCache.heapBytes(rows);
-      count(more);
+      long covered = Math.min(reservedBytes, Math.min(more, rows.length * BARE_ROW_BYTES));
+      reservedBytes -= covered;
+      count(more - covered);
       progress.run();
       if (more < pieceBytesMax / 4) {
         pieceRows = Math.min(pieceRowsMax, 2 * pieceRows);
@@ -151,5 +171,6 @@ public final class ResponseRows implements AutoCloseable {
   public void close() {
     values.responseBytes.addAndGet(-bytes);
     bytes = 0;
+    reservedBytes = 0;
   }
 }

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,11 +48,16 @@ public final class Selection {
    *
    * @param currentRevision the latest revision that the reader may see
    * @param compactRevision the oldest revision that may be read
+   * @param reserve reserves memory for a number of rows, and throws if there isn't enough
    * @throws dev.rowan.base.etcd.EtcdException if the request's revision is compacted or in the
    *     future
    */
   public static Selection of(
-      RangeRequest request, KeyIndexView view, long currentRevision, long compactRevision) {
+      RangeRequest request,
+      KeyIndexView view,
+      long currentRevision,
+      long compactRevision,
+      IntConsumer reserve) {
     long revision = request.getRevision() > 0 ? request.getRevision() : currentRevision;
     if (revision > currentRevision) {
       throw EtcdError.FUTURE_REVISION.exception();
@@ -69,7 +75,7 @@ public final class Selection {
       long count = count(range, view, newest ? -1 : revision);
       return new Selection(request, plan, NO_IDS, List.of(), count);
     }
-    Collector rows = new Collector(request, plan, newest);
+    Collector rows = new Collector(request, plan, newest, reserve);
     if (range.single()) {
       KeyEntry entry = view.get(range.from());
       long id = entry == null ? 0 : entry.idAt(revision);
@@ -94,6 +100,10 @@ public final class Selection {
 
   /** Collects rows in key order until the limit is reached. */
   private static final class Collector {
+    /** Memory is reserved in steps of this many rows, because all readers share its counter. */
+    private static final int RESERVED_ROWS = 128;
+
+    private final IntConsumer reserve;
     private final RangeRequest request;
     private final long max;
     private final boolean servedFromIndex;
@@ -102,7 +112,8 @@ public final class Selection {
     private int n;
     private boolean truncated;
 
-    Collector(RangeRequest request, RangePlan plan, boolean newest) {
+    Collector(RangeRequest request, RangePlan plan, boolean newest, IntConsumer reserve) {
+      this.reserve = reserve;
       this.request = request;
       this.max = plan.rowsMax();
       this.servedFromIndex = newest && plan.indexOnly();
@@ -116,15 +127,23 @@ public final class Selection {
       if (servedFromIndex) {
         if (passes(request, entry.modRevision(), entry.createRevision())) {
           fromIndex.add(withoutValue(entry));
+          collected(fromIndex.size());
         }
       } else {
         if (n == ids.length) {
           ids = Arrays.copyOf(ids, 2 * n);
         }
         ids[n] = id;
+        collected(n + 1);
       }
       n++;
       return true;
+    }
+
+    private void collected(int rows) {
+      if (rows % RESERVED_ROWS == 0) {
+        reserve.accept(RESERVED_ROWS);
+      }
     }
 
     int kept() {

@@ -77,7 +77,8 @@ public final class TxnApplier {
   private static RangeResponse.Builder range(RangeRequest request, ReadView state)
       throws LogException {
     Selection selection =
-        Selection.of(request, state.view(), state.revision(), state.compactRevision());
+        Selection.of(
+            request, state.view(), state.revision(), state.compactRevision(), state::reserve);
     return selection.buildResponse(state.values(selection.ids()));
   }
 
@@ -229,6 +230,11 @@ public final class TxnApplier {
     @Override
     public @Nullable KeyValue[] values(long[] ids) throws LogException {
       return pending.values(ids);
+    }
+
+    @Override
+    public void reserve(int rowCount) {
+      pending.reserve(rowCount);
     }
   }
 

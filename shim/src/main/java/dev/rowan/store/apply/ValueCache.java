@@ -8,11 +8,13 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.store.index.KeyIndex;
 import dev.rowan.telemetry.metrics.Registrar;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,20 +63,21 @@ public final class ValueCache {
   /** The total size in bytes of all responses that are currently being built from these values. */
   final AtomicLong responseBytes = new AtomicLong();
 
-  final long responseBytesMax;
+  private final MemoryBudget memory;
+  private volatile LongSupplier indexBytes = () -> 0;
 
   public ValueCache(CommitLog log, MemoryBudget memory, Clock clock) {
-    this(log, memory.cacheBytes(), memory.responseBytes(), clock);
+    this(log, memory.cacheBytes(), memory, clock);
   }
 
   /** Creates a cache for a command-line tool, whose responses may use the whole memory budget. */
   public ValueCache(CommitLog log, long cacheBytes) {
-    this(log, cacheBytes, MemoryBudget.ofHeap().responseBytes(), Clock.SYSTEM);
+    this(log, cacheBytes, MemoryBudget.ofHeap(), Clock.SYSTEM);
   }
 
-  private ValueCache(CommitLog log, long cacheBytes, long responseBytesMax, Clock clock) {
+  private ValueCache(CommitLog log, long cacheBytes, MemoryBudget memory, Clock clock) {
     this.log = log;
-    this.responseBytesMax = responseBytesMax;
+    this.memory = memory;
     long recentBytes = cacheBytes / RECENT_SHARE;
     this.recent = new RecentValues(recentBytes, clock::nanoTime);
     this.newest =
@@ -97,6 +100,16 @@ public final class ValueCache {
     return ENTRY_BYTES + kv.getKey().size() + value;
   }
 
+  /** Limits responses to the heap that the given index leaves. */
+  void shareHeapWith(KeyIndex index) {
+    indexBytes = () -> index.view().bytes().heap();
+  }
+
+  /** Returns the current limit for all responses under construction. */
+  long responseBytesMax() {
+    return memory.responseBytesThatFit(indexBytes.getAsLong());
+  }
+
   /** Returns whether the log is a local file. */
   boolean isLocal() {
     return log.local();
@@ -108,7 +121,7 @@ public final class ValueCache {
    * they have been fetched.
    */
   public long pieceBytes() {
-    return Math.min(PIECE_BYTES_MAX, responseBytesMax / 8 / (CommitLog.READERS_MAX - 1));
+    return Math.min(PIECE_BYTES_MAX, responseBytesMax() / 8 / (CommitLog.READERS_MAX - 1));
   }
 
   /** Returns the heap memory used by the given rows, in bytes. */

@@ -9,7 +9,7 @@ import dev.rowan.support.Memory;
  * @param cacheBytes the limit for cached values, a quarter of which is off-heap
  * @param queueBytes the limit for writes waiting to be committed. The same limit applies to events
  *     queued for watchers
- * @param responseBytes the limit for all responses under construction
+ * @param responseBytes the limit for all responses under construction, while the key index is small
  * @param manifestBytes the limit for the Kubernetes objects that all manifests requests keep in
  *     memory
  * @param indexBytes the heap that is left for the key index, which the fair quota policy protects
@@ -47,6 +47,14 @@ public record MemoryBudget(
 
   /** The heap that one change needs until its revision has been committed and published. */
   private static final long CHANGE_BYTES = 700;
+
+  /** The size of the key index that {@link #RESERVED_BYTES} includes. */
+  private static final long SMALL_INDEX_BYTES = 2L << 20;
+
+  /**
+   * The response memory that a large index never takes. The largest value and its predecessor fit.
+   */
+  private static final long RESPONSE_BYTES_MIN = 10L << 20;
 
   /** Twice the number of keys that kube-apiserver attaches to one lease. */
   private static final int CHANGES_ALWAYS_ALLOWED = 2_000;
@@ -89,6 +97,19 @@ public record MemoryBudget(
         Math.min(Integer.MAX_VALUE, Math.clamp(heap - reserved, heap / 4, heap / 2)),
         Math.min(MANIFEST_BYTES_MAX, heap / 4),
         Math.max(heap / 4, heap - reserved - cache - collectorHeadroom));
+  }
+
+  /**
+   * Returns the limit for all responses in the heap that the index leaves. Responses are
+   * short-lived, so they may use the garbage collector's headroom, which is about a quarter of
+   * their usual limit.
+   */
+  public long responseBytesThatFit(long indexUsedBytes) {
+    long headroom = responseBytes / 4;
+    long offHeapCache = cacheBytes / 4;
+    long shared = Math.max(indexBytes + headroom + offHeapCache, responseBytes + SMALL_INDEX_BYTES);
+    long least = Math.clamp(RESPONSE_BYTES_MIN, headroom, responseBytes);
+    return Math.clamp(shared - indexUsedBytes, least, responseBytes);
   }
 
   /** Returns the number of keys that one commit can change in the heap that the index leaves. */

@@ -19,11 +19,13 @@ import org.slf4j.LoggerFactory;
 final class CatchUp implements Runnable {
   private static final Logger log = LoggerFactory.getLogger(CatchUp.class);
 
-  /**
-   * The number of revisions that are searched at a time, which bounds the memory used for one
-   * watcher.
-   */
+  /** The number of revisions that are searched at a time. */
   private static final long WINDOW_REVISIONS = 10_000;
+
+  /**
+   * The number of events after which a search ends early, which bounds the memory for one watcher.
+   */
+  private static final int WINDOW_EVENTS = 10_000;
 
   /**
    * The number of revisions whose rows are read at a time. This amounts to about 25 MB if all
@@ -35,6 +37,7 @@ final class CatchUp implements Runnable {
   private final Watcher watcher;
   private final KeyIndexView view;
   private final Consumer<Result> onFinished;
+  private final UnsentEvents cache;
   private long next;
   private @Nullable MissedEvents unsent;
   private long tooLargeRevision;
@@ -45,27 +48,28 @@ final class CatchUp implements Runnable {
    * @param sentRevision the revision up to which all events were sent
    * @param tooLargeRevision the revision that stopped the run because its events are too large to
    *     send, or 0
-   * @param unsent the next events to send, if they have already been looked up
    */
-  record Result(long sentRevision, long tooLargeRevision, @Nullable MissedEvents unsent) {}
+  record Result(long sentRevision, long tooLargeRevision) {}
 
   /**
    * Creates a task for one catch-up run.
    *
-   * @param unsent the events left over from the previous run, or null to search the index
+   * @param cache holds the events that are left over between runs
    */
   CatchUp(
       WatchedStore store,
       Watcher watcher,
       KeyIndexView view,
-      @Nullable MissedEvents unsent,
+      UnsentEvents cache,
       Consumer<Result> onFinished) {
     this.store = store;
     this.watcher = watcher;
     this.view = view;
     this.onFinished = onFinished;
     this.next = watcher.nextRevision();
-    this.unsent = unsent != null && unsent.isValidFor(view) ? unsent : null;
+    this.cache = cache;
+    MissedEvents leftOver = cache.take(watcher);
+    this.unsent = leftOver != null && leftOver.isValidFor(view) ? leftOver : null;
   }
 
   @Override
@@ -74,7 +78,7 @@ final class CatchUp implements Runnable {
       while (next <= view.revision() && !watcher.closed() && watcher.stream().ready()) {
         if (unsent == null) {
           long through = Math.min(view.revision(), next + WINDOW_REVISIONS - 1);
-          unsent = MissedEvents.find(view, watcher, next, through);
+          unsent = MissedEvents.find(view, watcher, next, through, WINDOW_EVENTS);
         }
         if (!send(unsent)) {
           break;
@@ -92,7 +96,11 @@ final class CatchUp implements Runnable {
       store.metrics().backgroundFailed("watch-hub");
       pause();
     } finally {
-      onFinished.accept(new Result(next - 1, tooLargeRevision, unsent));
+      // Apply the cache's limit here, because the results of many runs can be queued for the hub.
+      if (unsent != null) {
+        cache.keep(watcher, unsent);
+      }
+      onFinished.accept(new Result(next - 1, tooLargeRevision));
     }
   }
 
@@ -127,7 +135,7 @@ final class CatchUp implements Runnable {
    * only one revision. Returns false if nothing was sent.
    */
   private boolean sendBurst(MissedEvents missed, int readRevisions) throws LogException {
-    try (ResponseRows rows = ResponseRows.ofEvents(store.values(), store.eventBytesMax())) {
+    try (ResponseRows rows = ResponseRows.ofEvents(store.values())) {
       List<EncodedEvent> events = new ArrayList<>();
       int at = 0;
       long bytes = 0;

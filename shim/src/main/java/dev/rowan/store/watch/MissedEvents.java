@@ -22,8 +22,11 @@ import org.jspecify.annotations.Nullable;
 final class MissedEvents {
   private final Watcher watcher;
   private final long compactRevision;
-  private final long through;
   private final List<Found> found = new ArrayList<>();
+  private long through;
+
+  /** The number of events that remained after the latest trim. */
+  private int trimmedSize;
 
   /**
    * A change found in the index. {@code previousId} is 0 if there is no previous value to report.
@@ -36,25 +39,45 @@ final class MissedEvents {
     this.through = through;
   }
 
-  /** Finds the events in revisions {@code from} to {@code through}, inclusive. */
-  static MissedEvents find(KeyIndexView view, Watcher watcher, long from, long through) {
+  /**
+   * Finds the events in revisions {@code from} to {@code through}, inclusive. The result ends
+   * early, with the revision in which it exceeds {@code eventsMax} events.
+   */
+  static MissedEvents find(
+      KeyIndexView view, Watcher watcher, long from, long through, int eventsMax) {
     MissedEvents missed = new MissedEvents(watcher, view.compactRevision(), through);
-    missed.find(view, from);
+    missed.find(view, from, eventsMax);
     return missed;
   }
 
-  private void find(KeyIndexView view, long from) {
+  private void find(KeyIndexView view, long from, int eventsMax) {
     view.changes(
         watcher.range().from(),
         watcher.range().to(),
         from,
         through,
         (entry, id, deletion, previousId) -> {
-          if (deletion ? watcher.options().deletions() : watcher.options().puts()) {
+          boolean wanted = deletion ? watcher.options().deletions() : watcher.options().puts();
+          if (wanted && RowId.revision(id) <= through) {
             found.add(new Found(id, entry, deletion, previousId));
+            // The index is in key order, so earlier revisions can still follow.
+            if (found.size() > 2L * Math.max(eventsMax, trimmedSize)) {
+              trim(eventsMax);
+            }
           }
         });
+    trim(eventsMax);
+  }
+
+  /** Sorts the events, and drops the revisions after the one that exceeds the limit. */
+  private void trim(int eventsMax) {
     found.sort((a, b) -> Long.compare(a.id, b.id));
+    if (found.size() > eventsMax) {
+      int end = endOf(eventsMax, 1);
+      through = revisionBefore(end);
+      found.subList(end, found.size()).clear();
+    }
+    trimmedSize = found.size();
   }
 
   int size() {

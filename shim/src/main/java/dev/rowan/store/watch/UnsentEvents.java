@@ -7,8 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Caches an unsynced watcher's remaining events while its stream's buffer is full. Without this
  * cache, a watcher would search the index again for each burst, at a cost that grows with its lag.
- * The cached events contain no values, and all watchers share one size limit. Only the hub thread
- * uses this class.
+ * The cached events contain no values, and all watchers share one size limit. Thread-safe.
  */
 final class UnsentEvents {
   /** The maximum number of cached events, which corresponds to about 4 MB. */
@@ -21,19 +20,19 @@ final class UnsentEvents {
    * Caches a watcher's next events, unless that would exceed the limit. The watcher must not
    * already have cached events.
    */
-  void keep(Watcher watcher, MissedEvents unsent) {
+  synchronized void keep(Watcher watcher, MissedEvents unsent) {
     if (events + unsent.size() <= EVENTS_MAX) {
       byWatcher.put(watcher, unsent);
       events += unsent.size();
     }
   }
 
-  boolean has(Watcher watcher) {
+  synchronized boolean has(Watcher watcher) {
     return byWatcher.containsKey(watcher);
   }
 
   /** Removes and returns a watcher's cached events, or returns null if there are none. */
-  @Nullable MissedEvents take(Watcher watcher) {
+  synchronized @Nullable MissedEvents take(Watcher watcher) {
     MissedEvents unsent = byWatcher.remove(watcher);
     events -= unsent == null ? 0 : unsent.size();
     return unsent;

@@ -124,7 +124,9 @@ final class UnsyncedWatchers {
     if (unsent.has(watcher) || view.revision() - watcher.nextRevision() >= INLINE_REVISIONS_MAX) {
       return false;
     }
-    MissedEvents missed = MissedEvents.find(view, watcher, watcher.nextRevision(), view.revision());
+    MissedEvents missed =
+        MissedEvents.find(
+            view, watcher, watcher.nextRevision(), view.revision(), INLINE_EVENTS_MAX);
     if (missed.size() > INLINE_EVENTS_MAX) {
       return false;
     }
@@ -149,7 +151,7 @@ final class UnsyncedWatchers {
             store,
             watcher,
             synced.view(),
-            unsent.take(watcher),
+            unsent,
             end -> hub.execute(() -> catchUpFinished(watcher, end)));
     try {
       readers.execute(catchUp);
@@ -163,8 +165,8 @@ final class UnsyncedWatchers {
     watcher.setCatchingUp(false);
     watcher.sentThrough(end.sentRevision());
     watcher.setIdle(false);
-    if (end.unsent() != null && !watcher.closed()) {
-      unsent.keep(watcher, end.unsent());
+    if (watcher.closed()) {
+      remove(watcher);
     }
     if (end.tooLargeRevision() > 0 && !watcher.closed()) {
       cancelAsTooLarge(watcher, end.tooLargeRevision());

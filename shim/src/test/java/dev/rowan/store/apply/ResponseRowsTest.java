@@ -97,4 +97,17 @@ class ResponseRowsTest {
       assertThat(small.read(new long[] {ids[0]})).containsExactly(row(ids[0]));
     }
   }
+
+  @Test
+  void reservedRowsAreCountedOnceWhenTheyAreRead() throws Exception {
+    try (ResponseRows rows = new ResponseRows(values, () -> {})) {
+      rows.reserve(ROWS);
+      assertThat(rows.bytes()).isPositive();
+
+      long bytes = ValueCache.heapBytes(rows.read(ids));
+
+      assertThat(rows.bytes()).isEqualTo(bytes);
+    }
+    assertThat(values.responseBytes).hasValue(0);
+  }
 }

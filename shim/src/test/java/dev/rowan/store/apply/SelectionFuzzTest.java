@@ -119,7 +119,7 @@ class SelectionFuzzTest extends FuzzContract {
 
   private static RangeResponse answer(RangeRequest request, History history) {
     Selection selection =
-        Selection.of(request, history.index.view(), history.states.size() - 1, -1);
+        Selection.of(request, history.index.view(), history.states.size() - 1, -1, _ -> {});
     @Nullable KeyValue[] values = new KeyValue[selection.ids().length];
     for (int i = 0; i < values.length; i++) {
       values[i] = history.rows.get(selection.ids()[i]);

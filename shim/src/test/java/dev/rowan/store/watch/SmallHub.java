@@ -10,6 +10,8 @@ import dev.rowan.net.grpc.LocalChannel;
 import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.commit.InterceptedLog;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.host.Clock;
+import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.request.LinearizableRead;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.nio.file.Path;
@@ -37,12 +39,12 @@ final class SmallHub implements AutoCloseable {
 
   SmallHub(Path directory, Duration progressInterval) throws Exception {
     store = new SmallStore(directory);
-    values = new ValueCache(failing(store.log), 1 << 20);
+    var memory = new MemoryBudget(1 << 20, 0, 2L * EVENT_BYTES_MAX, 0, 0);
+    values = new ValueCache(failing(store.log), memory, Clock.SYSTEM);
     Identity identity = Identity.of(store.state.head().clusterId(), SmallStore.MEMBER, 2);
     hub =
         new WatchHub(
-            new WatchedStore(
-                identity, store.state.index(), values, new Metrics("test"), EVENT_BYTES_MAX),
+            new WatchedStore(identity, store.state.index(), values, new Metrics("test")),
             readers,
             progressInterval,
             SmallStore.host());

@@ -18,8 +18,9 @@ class UnsentEventsTest {
     index.publish(UnsentEvents.EVENTS_MAX, -1, 1);
     Watcher first = watcher();
     Watcher second = watcher();
-    MissedEvents all = MissedEvents.find(index.view(), first, 1, UnsentEvents.EVENTS_MAX);
-    MissedEvents one = MissedEvents.find(index.view(), second, 1, 1);
+    MissedEvents all =
+        MissedEvents.find(index.view(), first, 1, UnsentEvents.EVENTS_MAX, Integer.MAX_VALUE);
+    MissedEvents one = MissedEvents.find(index.view(), second, 1, 1, Integer.MAX_VALUE);
     UnsentEvents unsent = new UnsentEvents();
 
     unsent.keep(first, all);
@@ -31,7 +32,7 @@ class UnsentEventsTest {
     assertThat(unsent.take(second)).isSameAs(one);
   }
 
-  private static Watcher watcher() {
+  static Watcher watcher() {
     var options = new Watcher.WatchOptions(true, true, false, false, false);
     return new Watcher(new WatchStream(new TestCall<>(), 1 << 20), 0, KeyRange.all(), options, 1);
   }
