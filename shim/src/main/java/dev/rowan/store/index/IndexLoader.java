@@ -105,7 +105,7 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
     return load(log, null, _ -> {}, Runnable::run).index();
   }
 
-  private static Loaded load(
+  static Loaded load(
       CommitLog log, @Nullable KeyIndex previous, Consumer<MetaRow> meta, Executor sorter)
       throws LogException {
     IndexLoader loader = new IndexLoader(previous, meta, sorter, CHUNK_BYTES);
