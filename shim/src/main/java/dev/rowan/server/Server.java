@@ -170,7 +170,7 @@ public final class Server implements AutoCloseable {
     services.addAll(storeServices.all());
     services.add(storeServices.diagnostics(certificates, backupMissing, host.clock(), threads));
     addLockAndElection(config, storeServices);
-    Gateway gateway = gateway(config, tracers, threads);
+    Gateway gateway = gateway(config, store, tracers, threads);
     Pages pages = storeServices.pages(metrics, checks, threads);
     storeServices.warmUpLogins();
 
@@ -281,13 +281,21 @@ public final class Server implements AutoCloseable {
         .channel();
   }
 
-  private @Nullable Gateway gateway(ServerConfig config, CallTracers tracers, Executor threads)
+  private @Nullable Gateway gateway(
+      ServerConfig config, Store store, CallTracers tracers, Executor threads)
       throws StartException {
     if (!config.isOn(Flag.ENABLE_GRPC_GATEWAY)) {
       return null;
     }
     threads.execute(Gateway::prepare);
-    return new Gateway(localChannel(config, tracers), config.limits().messageBytesMax(), threads);
+    var gateway =
+        new Gateway(
+            localChannel(config, tracers),
+            config.limits().messageBytesMax(),
+            store.responseMemory()::jsonBytesMax,
+            threads);
+    store.responseMemory().shareWithGateway(gateway::responseBytes);
+    return gateway;
   }
 
   private static HttpOrigins access(ServerConfig config, BooleanSupplier authEnabled) {

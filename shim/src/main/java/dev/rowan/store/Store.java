@@ -46,6 +46,7 @@ import dev.rowan.store.alarm.Alarms;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.history.HistoryStore;
 import dev.rowan.store.host.Host;
+import dev.rowan.store.host.ResponseMemory;
 import dev.rowan.store.host.Scheduler;
 import dev.rowan.store.host.Threads;
 import dev.rowan.store.model.Leadership;
@@ -507,6 +508,11 @@ public final class Store implements AutoCloseable {
   /** Returns the size that counts towards the quota. */
   public long bytesInUse() {
     return parts.size.bytesInUse();
+  }
+
+  /** Returns the memory for responses, which the JSON gateway shares with the store. */
+  public ResponseMemory responseMemory() {
+    return parts.state.values().responses();
   }
 
   /**

@@ -133,14 +133,14 @@ final class FairQuotaIT {
         ExecutorService readers = Executors.newVirtualThreadPerTaskExecutor()) {
       assertThatThrownBy(() -> floodWithKeys(client, 8)).hasMessageContaining("too many keys");
 
-      Stream.generate(() -> CompletableFuture.runAsync(() -> read.runOn(client), readers))
+      Stream.generate(() -> CompletableFuture.runAsync(() -> read.runOn(server, client), readers))
           .limit(4)
           .toList()
           .forEach(CompletableFuture::join);
 
       put(client, LEASE, "renewed");
-      assertThat(client.kv().range(Requests.all().setLimit(10_000).build()).getKvsCount())
-          .isEqualTo(10_000);
+      assertThat(client.kv().range(Requests.all().setLimit(150_000).build()).getKvsCount())
+          .isEqualTo(150_000);
     }
   }
 

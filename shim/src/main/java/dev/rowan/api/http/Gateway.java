@@ -13,6 +13,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 
 /**
  * The JSON gateway (H-5, H-6). It translates an HTTP request into a call on a gRPC channel, so that
@@ -41,23 +42,31 @@ public final class Gateway {
   private final Executor threads;
   private final Duration messageTimeMax;
   private final BodyBudget bodyBudget = BodyBudget.ofHeap();
-  private final BodyBudget responseBudget = BodyBudget.forResponses();
+  private final BodyBudget responseBudget;
 
   /**
    * Creates a gateway to the services of a channel.
    *
    * @param channel may respond on any thread, even from within {@code start}
    * @param messageBytesMax the size of the largest message that gRPC accepts
+   * @param responseBytesMax supplies the current memory limit for all large responses
    * @param threads the executor that parses and prints large JSON messages
    */
-  public Gateway(Channel channel, int messageBytesMax, Executor threads) {
-    this(channel, messageBytesMax, threads, HttpConnection.BODY_TIMEOUT);
+  public Gateway(
+      Channel channel, int messageBytesMax, LongSupplier responseBytesMax, Executor threads) {
+    this(channel, messageBytesMax, responseBytesMax, threads, HttpConnection.BODY_TIMEOUT);
   }
 
   /** Creates a gateway with a custom time limit for receiving each message of a stream. */
-  Gateway(Channel channel, int messageBytesMax, Executor threads, Duration messageTimeMax) {
+  Gateway(
+      Channel channel,
+      int messageBytesMax,
+      LongSupplier responseBytesMax,
+      Executor threads,
+      Duration messageTimeMax) {
     this.channel = channel;
     this.messageBytesMax = messageBytesMax;
+    this.responseBudget = new BodyBudget(responseBytesMax);
     this.threads = threads;
     this.messageTimeMax = messageTimeMax;
   }
@@ -65,6 +74,11 @@ public final class Gateway {
   /** Loads the API's method descriptors in advance, so that the first request isn't delayed. */
   public static void prepare() {
     var _ = GatewayMethods.BY_PATH;
+  }
+
+  /** Returns the memory that large responses currently use. */
+  public long responseBytes() {
+    return responseBudget.reservedBytes();
   }
 
   BodyBudget bodyBudget() {

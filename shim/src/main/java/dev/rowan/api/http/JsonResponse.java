@@ -31,14 +31,15 @@ final class JsonResponse {
   private final AtomicLong reservedBytes = new AtomicLong();
 
   /**
-   * Reserves memory for a message that has yet to be printed.
+   * Reserves memory for a message that has yet to be printed, and for its shortest possible text.
+   * While the message waits, the latter covers the overhead of its objects.
    *
    * @throws StatusRuntimeException if the budget has too little memory left
    */
   JsonResponse(Message message, BodyBudget budget) {
     this.message = message;
     this.budget = budget;
-    reserve(message.getSerializedSize());
+    reserve((1L + TEXT_COPIES) * message.getSerializedSize());
   }
 
   /**
@@ -57,7 +58,8 @@ final class JsonResponse {
 
           @Override
           public void write(byte[] bytes, int offset, int length) {
-            reserve((long) TEXT_COPIES * length);
+            long excess = (long) text.size() + length - message.getSerializedSize();
+            reserve((long) TEXT_COPIES * Math.clamp(excess, 0, length));
             text.write(bytes, offset, length);
           }
         };

@@ -1,6 +1,7 @@
 package dev.rowan.api.http;
 
 import dev.rowan.net.grpc.EventLoops;
+import dev.rowan.support.Memory;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -64,7 +65,9 @@ public final class LoopbackConsole implements AutoCloseable {
    */
   public static LoopbackConsole open(int port, Supplier<Channel> server) throws IOException {
     BrowserSession browser = new BrowserSession();
-    Gateway gateway = new Gateway(new Reads(server), MESSAGE_BYTES_MAX, Runnable::run);
+    Gateway gateway =
+        new Gateway(
+            new Reads(server), MESSAGE_BYTES_MAX, () -> Memory.HEAP_BYTES / 2, Runnable::run);
     HttpOrigins access = new HttpOrigins(Set.of(), Set.of(HOST, "localhost"), () -> false);
     HttpPipeline pipeline = new HttpPipeline(Site.forBrowserSession(browser, gateway, access));
     EventLoops loops = EventLoops.open();

@@ -68,7 +68,7 @@ public final class ResponseRows implements AutoCloseable {
   }
 
   public ResponseRows(ValueCache values, Runnable progress) {
-    this(values, progress, values.responseBytesMax());
+    this(values, progress, values.responses().bytesMax());
   }
 
   /**
@@ -85,7 +85,7 @@ public final class ResponseRows implements AutoCloseable {
    * responses, because encoding an event copies its value.
    */
   public static ResponseRows ofEvents(ValueCache values) {
-    return new ResponseRows(values, () -> {}, values.responseBytesMax() / 2, true);
+    return new ResponseRows(values, () -> {}, values.responses().bytesMax() / 2, true);
   }
 
   private ResponseRows(ValueCache values, Runnable progress, long bytesMax, boolean events) {
@@ -151,13 +151,14 @@ public final class ResponseRows implements AutoCloseable {
    */
   private void count(long more) {
     bytes += more;
-    long held = values.responseBytes.addAndGet(more);
+    long held = values.responses().add(more);
     if (bytes > bytesMax) {
       String text =
           "grpc: trying to send message larger than max (" + bytes + " vs. " + bytesMax + ")";
       throw new NoMemory(Status.RESOURCE_EXHAUSTED.withDescription(text), false);
     }
-    if (held > bytesMax && bytes > bytesMax / SMALL_RESPONSE_DIVISOR) {
+    if (bytes > bytesMax / SMALL_RESPONSE_DIVISOR
+        && held > Math.min(bytesMax, values.responses().totalBytesMax())) {
       throw new NoMemory(EtcdError.TOO_MANY_REQUESTS.status(), true);
     }
   }
@@ -169,7 +170,7 @@ public final class ResponseRows implements AutoCloseable {
 
   @Override
   public void close() {
-    values.responseBytes.addAndGet(-bytes);
+    var _ = values.responses().add(-bytes);
     bytes = 0;
     reservedBytes = 0;
   }

@@ -83,7 +83,7 @@ public final class StoreState {
     IndexLoader.Loaded loaded = IndexLoader.load(log, null, loader, host);
     attach(loaded.index().view(), meta.leases());
     meta.commit();
-    values.shareHeapWith(loaded.index());
+    values.responses().shareWithIndex(() -> loaded.index().view().heapBytesInUse());
     return new StoreState(loaded.index(), values, loader, loaded.head());
   }
 

@@ -8,13 +8,11 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.MemoryBudget;
-import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.host.ResponseMemory;
 import dev.rowan.telemetry.metrics.Registrar;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,12 +57,7 @@ public final class ValueCache {
   private final CommitLog log;
   private final Cache<Long, KeyValue> newest;
   private final RecentValues recent;
-
-  /** The total size in bytes of all responses that are currently being built from these values. */
-  final AtomicLong responseBytes = new AtomicLong();
-
-  private final MemoryBudget memory;
-  private volatile LongSupplier indexBytes = () -> 0;
+  private final ResponseMemory responses;
 
   public ValueCache(CommitLog log, MemoryBudget memory, Clock clock) {
     this(log, memory.cacheBytes(), memory, clock);
@@ -77,7 +70,6 @@ public final class ValueCache {
 
   private ValueCache(CommitLog log, long cacheBytes, MemoryBudget memory, Clock clock) {
     this.log = log;
-    this.memory = memory;
     long recentBytes = cacheBytes / RECENT_SHARE;
     this.recent = new RecentValues(recentBytes, clock::nanoTime);
     this.newest =
@@ -90,6 +82,7 @@ public final class ValueCache {
             .executor(Runnable::run)
             .recordStats()
             .build();
+    this.responses = new ResponseMemory(memory, newest.policy().eviction().orElseThrow());
   }
 
   private static int weight(KeyValue kv) {
@@ -100,14 +93,8 @@ public final class ValueCache {
     return ENTRY_BYTES + kv.getKey().size() + value;
   }
 
-  /** Limits responses to the heap that the given index leaves. */
-  void shareHeapWith(KeyIndex index) {
-    indexBytes = () -> index.view().bytes().heap();
-  }
-
-  /** Returns the current limit for all responses under construction. */
-  long responseBytesMax() {
-    return memory.responseBytesThatFit(indexBytes.getAsLong());
+  public ResponseMemory responses() {
+    return responses;
   }
 
   /** Returns whether the log is a local file. */
@@ -121,7 +108,7 @@ public final class ValueCache {
    * they have been fetched.
    */
   public long pieceBytes() {
-    return Math.min(PIECE_BYTES_MAX, responseBytesMax() / 8 / (CommitLog.READERS_MAX - 1));
+    return Math.min(PIECE_BYTES_MAX, responses.bytesMax() / 8 / (CommitLog.READERS_MAX - 1));
   }
 
   /** Returns the heap memory used by the given rows, in bytes. */

@@ -52,9 +52,10 @@ public record MemoryBudget(
   private static final long SMALL_INDEX_BYTES = 2L << 20;
 
   /**
-   * The response memory that a large index never takes. The largest value and its predecessor fit.
+   * The response memory that a large index never takes. A value of etcd's default maximum size
+   * fits.
    */
-  private static final long RESPONSE_BYTES_MIN = 10L << 20;
+  private static final long RESPONSE_BYTES_MIN = 6L << 20;
 
   /** Twice the number of keys that kube-apiserver attaches to one lease. */
   private static final int CHANGES_ALWAYS_ALLOWED = 2_000;
@@ -100,16 +101,15 @@ public record MemoryBudget(
   }
 
   /**
-   * Returns the limit for all responses in the heap that the index leaves. Responses are
-   * short-lived, so they may use the garbage collector's headroom, which is about a quarter of
-   * their usual limit.
+   * Returns the limit for all responses, given the heap that the index and the cache use. Responses
+   * are short-lived, so they may take half of the garbage collector's headroom, which amounts to an
+   * eighth of their usual limit.
    */
-  public long responseBytesThatFit(long indexUsedBytes) {
-    long headroom = responseBytes / 4;
-    long offHeapCache = cacheBytes / 4;
-    long shared = Math.max(indexBytes + headroom + offHeapCache, responseBytes + SMALL_INDEX_BYTES);
-    long least = Math.clamp(RESPONSE_BYTES_MIN, headroom, responseBytes);
-    return Math.clamp(shared - indexUsedBytes, least, responseBytes);
+  public long responseBytesThatFit(long usedBytes) {
+    long shared =
+        Math.max(indexBytes + cacheBytes + responseBytes / 8, responseBytes + SMALL_INDEX_BYTES);
+    long least = Math.clamp(RESPONSE_BYTES_MIN, responseBytes / 4, responseBytes);
+    return Math.clamp(shared - usedBytes, least, responseBytes);
   }
 
   /** Returns the number of keys that one commit can change in the heap that the index leaves. */

@@ -19,7 +19,7 @@ public final class KeyEntry {
   private static final int ENTRY_HEAP_BYTES = 80;
 
   /** The measured heap usage of each older row. */
-  private static final int OLDER_ROW_HEAP_BYTES = 24;
+  static final int OLDER_ROW_HEAP_BYTES = 24;
 
   private static final long[] NO_HISTORY = {};
 

@@ -226,6 +226,14 @@ public final class KeyIndexView implements StoreView {
     return new Bytes(root.liveBytes, root.keptBytes, root.heapBytes);
   }
 
+  /**
+   * Returns the estimated heap usage without the tombstones that {@link #bytes()} charges in
+   * advance.
+   */
+  public long heapBytesInUse() {
+    return root.heapBytes - (long) KeyEntry.OLDER_ROW_HEAP_BYTES * root.live;
+  }
+
   /** Returns the total size of the rows in a non-empty range, in O(log n) time. */
   public Bytes bytes(byte[] from, byte @Nullable [] to) {
     Bytes start = bytesBelow(from);

@@ -66,7 +66,12 @@ final class EmbeddedHttp implements AutoCloseable {
             CallTracers.none(),
             new ForwardedCredentials());
     var gateway =
-        new Gateway(services.channel(), MESSAGE_BYTES_MAX, backgroundTasks::add, MESSAGE_TIME_MAX);
+        new Gateway(
+            services.channel(),
+            MESSAGE_BYTES_MAX,
+            () -> Long.MAX_VALUE,
+            backgroundTasks::add,
+            MESSAGE_TIME_MAX);
     var metrics = new Metrics("test").registry();
     var health =
         new Health(

@@ -47,7 +47,7 @@ class GatewayStreamTest {
             1_000,
             CallTracers.none(),
             new ForwardedCredentials());
-    Gateway gateway = new Gateway(channel.channel(), 1_000, threads, TIME);
+    Gateway gateway = new Gateway(channel.channel(), 1_000, () -> Long.MAX_VALUE, threads, TIME);
     var access = new HttpOrigins(Set.of("*"), Set.of("*"), () -> false);
     var health =
         new Health(

@@ -108,6 +108,6 @@ class ResponseRowsTest {
 
       assertThat(rows.bytes()).isEqualTo(bytes);
     }
-    assertThat(values.responseBytes).hasValue(0);
+    assertThat(values.responses().add(0)).isZero();
   }
 }

@@ -9,12 +9,12 @@ class MemoryBudgetTest {
   /** All sizes are in MiB. The budgets are those of heaps of 256 MiB and 32 MiB. */
   @ParameterizedTest
   @CsvSource({
-    "64, 128, 142, 62, 128",
-    "64, 128, 142, 142, 48",
+    "64, 128, 142, 94, 128",
+    "64, 128, 142, 142, 80",
     "64, 128, 142, 250, 32",
     "2, 14, 8, 2, 14",
-    "2, 14, 8, 8, 10",
-    "2, 8, 8, 8, 8"
+    "2, 14, 8, 8, 8",
+    "2, 8, 8, 8, 6"
   })
   void onlyLargeIndexLowersTheResponseLimit(
       long cache, long responses, long index, long indexUsed, long limit) {

@@ -1,0 +1,73 @@
+package dev.rowan.store.host;
+
+import com.github.benmanes.caffeine.cache.Policy;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+
+/**
+ * The heap for all responses under construction, which is the part that the key index leaves. The
+ * value cache is emptied for as long as responses need its memory. Thread-safe.
+ */
+public final class ResponseMemory {
+  private final MemoryBudget budget;
+  private final Policy.Eviction<?, ?> cache;
+  private final long cacheBytes;
+  private final AtomicLong heldBytes = new AtomicLong();
+  private volatile LongSupplier indexBytes = () -> 0;
+  private volatile LongSupplier jsonBytes = () -> 0;
+  private volatile boolean cacheSuspended;
+
+  public ResponseMemory(MemoryBudget budget, Policy.Eviction<?, ?> cache) {
+    this.budget = budget;
+    this.cache = cache;
+    this.cacheBytes = cache.getMaximum();
+  }
+
+  /** Leaves room for the key index. */
+  public void shareWithIndex(LongSupplier usedBytes) {
+    indexBytes = usedBytes;
+  }
+
+  /** Leaves room for the finished responses that the JSON gateway holds. */
+  public void shareWithGateway(LongSupplier usedBytes) {
+    jsonBytes = usedBytes;
+  }
+
+  /** Returns the size limit for a response that doesn't compete with others. */
+  public long bytesMax() {
+    return bytesBeside(0);
+  }
+
+  /** Returns the limit for the JSON gateway, which can't use the cache's memory. */
+  public long jsonBytesMax() {
+    return bytesBeside(cacheBytes);
+  }
+
+  /** Returns the current limit for all responses together. */
+  public long totalBytesMax() {
+    return bytesBeside(jsonBytes.getAsLong());
+  }
+
+  private long bytesBeside(long otherBytes) {
+    return budget.responseBytesThatFit(indexBytes.getAsLong() + otherBytes);
+  }
+
+  /** Adds to the memory in use, or subtracts if the number is negative, and returns the total. */
+  public long add(long bytes) {
+    long held = heldBytes.addAndGet(bytes);
+    if (needsCacheMemory() != cacheSuspended) {
+      resizeCache();
+    }
+    return held;
+  }
+
+  private boolean needsCacheMemory() {
+    long besideCache = bytesBeside(jsonBytes.getAsLong() + cacheBytes);
+    return heldBytes.get() > besideCache && besideCache < budget.responseBytes();
+  }
+
+  private synchronized void resizeCache() {
+    cacheSuspended = needsCacheMemory();
+    cache.setMaximum(cacheSuspended ? 0 : cacheBytes);
+  }
+}
