@@ -3,6 +3,7 @@ package dev.rowan.store.apply;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.store.host.ResponseMemory;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.Arrays;
@@ -31,12 +32,6 @@ public final class ResponseRows implements AutoCloseable {
    * rows can safely be read without a size limit.
    */
   private static final int ROW_BYTES_MAX = 2 << 20;
-
-  /**
-   * A response is small if it uses at most 1/64 of the memory limit. Small responses are allowed
-   * even when large ones have used up the memory.
-   */
-  private static final int SMALL_RESPONSE_DIVISOR = 64;
 
   /** The heap that a row needs if it has no value and shares its key with the index. */
   private static final long BARE_ROW_BYTES = 96;
@@ -145,19 +140,14 @@ public final class ResponseRows implements AutoCloseable {
     }
   }
 
-  /**
-   * Accounts for additional memory. A response that is too large is rejected with the same message
-   * as in etcd's gRPC library.
-   */
+  /** Accounts for additional memory, and rejects the response if there isn't enough. */
   private void count(long more) {
     bytes += more;
     long held = values.responses().add(more);
     if (bytes > bytesMax) {
-      String text =
-          "grpc: trying to send message larger than max (" + bytes + " vs. " + bytesMax + ")";
-      throw new NoMemory(Status.RESOURCE_EXHAUSTED.withDescription(text), false);
+      throw new NoMemory(ResponseMemory.tooLarge(bytes, bytesMax), false);
     }
-    if (bytes > bytesMax / SMALL_RESPONSE_DIVISOR
+    if (bytes > ResponseMemory.smallBytesMax(bytesMax)
         && held > Math.min(bytesMax, values.responses().totalBytesMax())) {
       throw new NoMemory(EtcdError.TOO_MANY_REQUESTS.status(), true);
     }

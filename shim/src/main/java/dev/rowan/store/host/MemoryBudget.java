@@ -100,16 +100,21 @@ public record MemoryBudget(
         Math.max(heap / 4, heap - reserved - cache - collectorHeadroom));
   }
 
+  /** Returns the limit for all responses, given the heap that the index and the cache use. */
+  long responseBytesThatFit(long usedBytes) {
+    long least = Math.clamp(RESPONSE_BYTES_MIN, responseBytes / 4, responseBytes);
+    return Math.clamp(bytesLeft(usedBytes), least, responseBytes);
+  }
+
   /**
-   * Returns the limit for all responses, given the heap that the index and the cache use. Responses
-   * are short-lived, so they may take half of the garbage collector's headroom, which amounts to an
-   * eighth of their usual limit.
+   * Returns the heap that remains for responses, which may be negative. Responses are short-lived,
+   * so they may take half of the garbage collector's headroom, which amounts to an eighth of their
+   * usual limit.
    */
-  public long responseBytesThatFit(long usedBytes) {
+  long bytesLeft(long usedBytes) {
     long shared =
         Math.max(indexBytes + cacheBytes + responseBytes / 8, responseBytes + SMALL_INDEX_BYTES);
-    long least = Math.clamp(RESPONSE_BYTES_MIN, responseBytes / 4, responseBytes);
-    return Math.clamp(shared - usedBytes, least, responseBytes);
+    return shared - usedBytes;
   }
 
   /** Returns the number of keys that one commit can change in the heap that the index leaves. */

@@ -1,6 +1,7 @@
 package dev.rowan.store.host;
 
 import com.github.benmanes.caffeine.cache.Policy;
+import io.grpc.Status;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
@@ -21,6 +22,20 @@ public final class ResponseMemory {
     this.budget = budget;
     this.cache = cache;
     this.cacheBytes = cache.getMaximum();
+  }
+
+  /**
+   * Returns the size of the largest response that counts as small under the given limit. Small
+   * responses are allowed even when large ones have used up the memory.
+   */
+  public static long smallBytesMax(long bytesMax) {
+    return bytesMax / 64;
+  }
+
+  /** Returns the error for a response that can never fit, in the words of etcd's gRPC library. */
+  public static Status tooLarge(long bytes, long bytesMax) {
+    return Status.RESOURCE_EXHAUSTED.withDescription(
+        "grpc: trying to send message larger than max (" + bytes + " vs. " + bytesMax + ")");
   }
 
   /** Leaves room for the key index. */
@@ -62,8 +77,9 @@ public final class ResponseMemory {
   }
 
   private boolean needsCacheMemory() {
-    long besideCache = bytesBeside(jsonBytes.getAsLong() + cacheBytes);
-    return heldBytes.get() > besideCache && besideCache < budget.responseBytes();
+    long free = budget.bytesLeft(indexBytes.getAsLong() + jsonBytes.getAsLong() + cacheBytes);
+    return free < budget.responseBytes()
+        && heldBytes.get() > Math.max(free, smallBytesMax(budget.responseBytes()));
   }
 
   private synchronized void resizeCache() {

@@ -35,6 +35,17 @@ class ResponseMemoryTest {
   }
 
   @Test
+  void onlyLargeResponseEmptiesTheCacheIfNoHeapIsLeft() {
+    memory.shareWithIndex(() -> 200 << 20);
+    cache.put("key", "value");
+
+    var _ = memory.add(2 << 20);
+    assertThat(cache.asMap()).hasSize(1);
+    var _ = memory.add(1);
+    assertThat(cache.asMap()).isEmpty();
+  }
+
+  @Test
   void oversizedResponseKeepsTheCacheIfTheIndexIsSmall() {
     cache.put("key", "value");
 
