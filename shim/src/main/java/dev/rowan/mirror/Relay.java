@@ -98,8 +98,8 @@ final class Relay implements AutoCloseable {
   private final AtomicLong bytes = new AtomicLong();
 
   /**
-   * The commands that are waiting for a member of the source to become available, or for the
-   * ownership to change.
+   * The commands that are waiting for a member of the source to become available, for memory, or
+   * for the ownership to change.
    */
   @GuardedBy("this")
   private List<Call<?>> held = new ArrayList<>();
@@ -110,7 +110,8 @@ final class Relay implements AutoCloseable {
    * Creates a relay.
    *
    * @param checkSource triggers a check of the source's member that is currently in use
-   * @param memory limits the total size of pending commands, and the size of each response
+   * @param memory limits the total size of pending commands, and the size of the response to a
+   *     write
    */
   Relay(
       LocalCopy copy,
@@ -138,11 +139,21 @@ final class Relay implements AutoCloseable {
     final StreamObserver<R> reply;
     private final Deadline frozenUntil = timing.clock().after(FROZEN_WAIT_MAX);
 
+    /**
+     * Null unless the command is a read. Reads are relayed only if the source has compacted
+     * revisions that the mirror is missing.
+     */
+    final @Nullable RelayedRead read;
+
     Call(Command.OfClient<R> command, Caller caller, StreamObserver<R> reply) {
       super(timing.clock().after(timeLimit(command)).nanos(), CallTrace.current());
       this.command = command;
       this.caller = caller;
       this.reply = reply;
+      this.read =
+          command instanceof Command.Txn(TxnRequest txn) && RequestChecks.readOnly(txn)
+              ? new RelayedRead(copy.store.responseMemory())
+              : null;
     }
 
     /**
@@ -157,15 +168,7 @@ final class Relay implements AutoCloseable {
 
     /** Returns whether the command can safely be executed twice. */
     boolean isRepeatable() {
-      return Command.isIdempotent(command) || command instanceof Command.Alarm || readsKeys();
-    }
-
-    /**
-     * Returns whether the command is a read. Reads are relayed only if the source has compacted
-     * revisions that the mirror is missing.
-     */
-    boolean readsKeys() {
-      return command instanceof Command.Txn(TxnRequest txn) && RequestChecks.readOnly(txn);
+      return Command.isIdempotent(command) || command instanceof Command.Alarm || read != null;
     }
 
     void respond(R response) {
@@ -252,11 +255,11 @@ final class Relay implements AutoCloseable {
         phase == Ownership.Phase.FOLLOWING || (phase == Ownership.Phase.SWITCHING && renews);
     SourceClient member =
         !relays ? null : renews ? source.memberForRenewals(ownership) : source.ready(ownership);
-    if (relays && call.readsKeys() && keeper.hasForeignCorruptAlarm()) {
+    if (relays && call.read != null && keeper.hasForeignCorruptAlarm()) {
       // The source's CORRUPT alarm may mean that another mirror has taken over. The source's data
       // would then be stale.
       call.fail(EtcdError.CORRUPT.exception());
-    } else if (member != null) {
+    } else if (member != null && (call.read == null || call.read.tryReserve())) {
       send(call, member, ownership);
     } else if (phase == Ownership.Phase.OWN
         || (phase == Ownership.Phase.FROZEN && Command.isReadOnly(call.command))) {
@@ -284,7 +287,10 @@ final class Relay implements AutoCloseable {
             }));
   }
 
-  /** Holds a command until the ownership changes or the retry interval elapses. */
+  /**
+   * Holds a command until the ownership changes, a read frees memory, or the retry interval
+   * elapses.
+   */
   private void hold(Call<?> call, Ownership seen) {
     boolean first;
     synchronized (this) {
@@ -339,13 +345,16 @@ final class Relay implements AutoCloseable {
     if (call.command instanceof Command.LeaseKeepAlive(LeaseKeepAliveRequest renewal)) {
       relayed.addRenewal(renewal.getID());
     }
+    long responseBytesMax =
+        call.read == null ? memory.responseBytes() : call.read.responseBytesMax();
     member.send(
         call.command,
         call.client,
         timeLimit(call.command),
-        (int) Math.min(Integer.MAX_VALUE, memory.responseBytes()),
+        (int) Math.min(Integer.MAX_VALUE, responseBytesMax),
         Replies.of(
             response -> {
+              freeMemory(call);
               if (member.isOfSource(header(response))) {
                 if (response instanceof LeaseKeepAliveResponse) {
                   renewing = timing.clock().after(timing.answerMax().multipliedBy(2));
@@ -359,7 +368,16 @@ final class Relay implements AutoCloseable {
                 call.fail(EtcdError.TIMED_OUT_CONNECTION_LOST.exception());
               }
             },
-            failure -> failed(call, failure, sentOwnership)));
+            failure -> {
+              freeMemory(call);
+              failed(call, failure, sentOwnership);
+            }));
+  }
+
+  private void freeMemory(Call<?> call) {
+    if (call.read != null && call.read.release()) {
+      release();
+    }
   }
 
   private void failed(Call<?> call, Throwable failure, Ownership sentOwnership) {
@@ -371,6 +389,13 @@ final class Relay implements AutoCloseable {
       hold(call, sentOwnership);
       // Refresh the ownership, in case another instance has performed a switch.
       var _ = copy.currentOwnership();
+    } else if (call.read != null && call.read.recordSize(failure)) {
+      Status size = call.read.checkSize();
+      if (size.isOk()) {
+        route(call);
+      } else {
+        call.reject(size.asRuntimeException());
+      }
     } else if (lost && call.isRepeatable()) {
       hold(call, sentOwnership);
     } else {
@@ -513,7 +538,7 @@ final class Relay implements AutoCloseable {
     }
     Status status = Status.fromThrowable(failure);
     if (String.valueOf(status.getDescription())
-        .matches("(?s)(etcdserver: |grpc: received message larger).*")) {
+        .matches("(?s)(etcdserver: |grpc: (received|trying to send) message larger).*")) {
       return status.asRuntimeException();
     }
     return status.getCode() == Status.Code.DEADLINE_EXCEEDED
