@@ -80,4 +80,36 @@ class SnapshotRoomTest {
       }
     }
   }
+
+  @Test
+  void followerRefusedByFullLeaderAsksNextLeaderImmediately() throws Exception {
+    try (Cluster cluster = new Cluster(directory, NO_ROOM, null).begin(3)) {
+      long away = away(cluster);
+      long full = cluster.awaitLeader();
+      long roomy = cluster.aFollower();
+      cluster.close(roomy);
+      cluster.limits(SHORT_LOG).open(roomy, RaftConfig.Start.NEW);
+      makeLeader(cluster, full);
+      cluster.open(away, RaftConfig.Start.NEW);
+      awaitRejection(cluster, away);
+
+      makeLeader(cluster, roomy);
+      cluster.write("after");
+
+      cluster.awaitReplicated("after");
+    }
+  }
+
+  private static void makeLeader(Cluster cluster, long id) {
+    await()
+        .atMost(Cluster.PATIENCE)
+        .ignoreExceptions()
+        .until(() -> {
+          long leader = cluster.awaitLeader();
+          if (leader != id) {
+            Cluster.get(cluster.member(leader).transferLeadership(id));
+          }
+          return leader == id;
+        });
+  }
 }

@@ -9,7 +9,9 @@ import dev.rowan.raft.transport.PeerError;
 import dev.rowan.raft.transport.PeerLinks;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -54,8 +56,13 @@ final class SnapshotOffers {
   private final ScheduledExecutorService thread;
   private final Consumer<Throwable> failed;
 
-  /** Set while a snapshot is being fetched, and during the delay after a failure. */
   private boolean fetching;
+
+  /**
+   * The members whose last transfer failed so recently that it isn't retried yet. A new leader is
+   * asked immediately, because the cause may have been the former leader's disk.
+   */
+  private final Set<Long> delayed = new HashSet<>();
 
   /** A fetched snapshot that will be installed on the leader's next offer. */
   private volatile SnapshotFiles.@Nullable Fetched fetched;
@@ -113,7 +120,7 @@ final class SnapshotOffers {
   }
 
   private void fetch(long leader, LogEntryProto members) {
-    if (fetching || machine.installing()) {
+    if (fetching || delayed.contains(leader) || machine.installing()) {
       return;
     }
     fetching = true;
@@ -121,10 +128,14 @@ final class SnapshotOffers {
     Peers.ofOldAndNew(members.getConfigurationEntry()).stream()
         .filter(peer -> peer.id() == leader)
         .forEach(peer -> links.address(leader, peer.address()));
-    var _ = snapshots.fetch(leader).whenCompleteAsync(this::received, thread);
+    var _ =
+        snapshots
+            .fetch(leader)
+            .whenCompleteAsync((copy, failure) -> received(leader, copy, failure), thread);
   }
 
-  private void received(SnapshotFiles.@Nullable Fetched copy, @Nullable Throwable failure) {
+  private void received(
+      long leader, SnapshotFiles.@Nullable Fetched copy, @Nullable Throwable failure) {
     if (failure == null) {
       fetched = copy;
       fetching = false;
@@ -139,7 +150,9 @@ final class SnapshotOffers {
     LOG.atWarn()
         .addKeyValue("error", error.getMessage())
         .log("the leader's store could not be copied; will retry");
-    var _ = thread.schedule(() -> fetching = false, pause.toMillis(), TimeUnit.MILLISECONDS);
+    fetching = false;
+    delayed.add(leader);
+    var _ = thread.schedule(() -> delayed.remove(leader), pause.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   /**
