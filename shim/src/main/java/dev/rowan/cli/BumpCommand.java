@@ -16,13 +16,14 @@ import dev.rowan.server.start.LastServed;
 import dev.rowan.store.model.RevisionSkip;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /**
  * Implements {@code rowan bump}. The store is located using the same flags, environment variables
  * and defaults as the server.
  */
-record BumpCommand(Endpoint endpoint, Path record, long amount) implements Invocation.Job {
+record BumpCommand(Endpoint endpoint, Path record, OptionalLong amount) implements Invocation.Job {
   static final String HELP =
       """
       Usage: rowan bump [flags]
@@ -32,14 +33,9 @@ record BumpCommand(Endpoint endpoint, Path record, long amount) implements Invoc
       revision, such as kube-apiserver, get a compaction error and read everything again.
 
       Run it after you have restored a copy of the store: a file, a dump, or a snapshot of a volume
-      or a machine. If you restore the same copy again, add another 1000000000 to --by.
+      or a machine. The result must exceed every revision that clients have seen. If you restore the
+      same copy again without its local record, pass a larger --by than before.
       """;
-
-  /**
-   * The revision bump that etcd's documentation recommends, which covers a week at 1,500 writes per
-   * second.
-   */
-  private static final long DEFAULT_AMOUNT = 1_000_000_000;
 
   private static final Set<Flag> TARGET =
       Set.of(Flag.ENDPOINT, Flag.DATA_DIR, Flag.NAME, Flag.STATE_DIR);
@@ -49,9 +45,11 @@ record BumpCommand(Endpoint endpoint, Path record, long amount) implements Invoc
     Flags target = Flags.readSubset(TARGET, given, env);
     Endpoint endpoint = Options.endpoint(target);
     FlagValue by = CommandFlag.BY.value(given);
-    long amount =
-        by == null ? DEFAULT_AMOUNT : new FlagValue(FlagType.WHOLE, by.text(), by.label()).number();
-    if (amount == 0) {
+    OptionalLong amount =
+        by == null
+            ? OptionalLong.empty()
+            : OptionalLong.of(new FlagValue(FlagType.WHOLE, by.text(), by.label()).number());
+    if (amount.equals(OptionalLong.of(0))) {
       throw new UsageException("--by must be greater than 0");
     }
     return new BumpCommand(

@@ -148,7 +148,10 @@ enum CommandFlag {
       "Write-ahead log of the stopped etcd, if it was started with --wal-dir.",
       RESTORE,
       IMPORT),
-  BY("by <number>", "Raise the revision by this number. The default is 1000000000.", BUMP),
+  BY(
+      "by <number>",
+      "Raise the revision by this number. The default is a billion, plus more for an older copy.",
+      BUMP),
   STATE_DIR(Flag.STATE_DIR, "The server's --state-dir, if it has one.", BUMP),
   BUMP_REVISION(
       "bump-revision <number>",

@@ -11,6 +11,7 @@ import dev.rowan.store.model.KnownState;
 import dev.rowan.store.model.MirrorRows;
 import dev.rowan.store.model.RevisionSkip;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -19,12 +20,6 @@ import org.jspecify.annotations.Nullable;
  * the database.
  */
 public final class LostWrites {
-  /**
-   * An upper bound on the number of revisions that a source can create while it is being copied. It
-   * is also the default amount for {@code rowan bump}.
-   */
-  private static final long UNSEEN_REVISIONS = 1_000_000_000;
-
   private final StoreParts parts;
   private final Failover failover;
 
@@ -37,10 +32,11 @@ public final class LostWrites {
    * Raises the revision of a store that no instance is serving, and compacts the store at the new
    * revision. This method blocks.
    *
+   * @param by the amount, or empty to derive it from the store's age
    * @param recorded the latest state that this host has served, or null if it is unknown
    * @throws IllegalArgumentException if the store mirrors another store, or the amount is too large
    */
-  public static RevisionSkip bump(RewindableLog log, long amount, @Nullable KnownState recorded)
+  public static RevisionSkip bump(RewindableLog log, OptionalLong by, @Nullable KnownState recorded)
       throws LogException {
     MetaRow ownership = MetaRows.read(log).find(MirrorRows.BUCKET, MirrorRows.OWNERSHIP);
     boolean follows =
@@ -53,7 +49,7 @@ public final class LostWrites {
           "the store mirrors another store, and must keep the revisions of its source. If this"
               + " database's contents predate rowan switch, run rowan switch --force first");
     }
-    return Failover.bump(log, amount, recorded);
+    return Failover.bump(log, by, recorded);
   }
 
   /**
@@ -102,7 +98,7 @@ public final class LostWrites {
    */
   public CompletableFuture<Optional<RevisionSkip>> skipPast(long revision) {
     return parts.sequencer.runBetweenBatches(() -> {
-      recover(new KnownState(revision + UNSEEN_REVISIONS, null, 0, true, 0, "the source"));
+      recover(new KnownState(revision + RevisionSkip.MARGIN, null, 0, true, 0, "the source"));
       return skipAtHead();
     });
   }

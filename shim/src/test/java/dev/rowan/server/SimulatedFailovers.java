@@ -29,6 +29,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -414,7 +415,7 @@ final class SimulatedFailovers implements AutoCloseable {
     Server old = fail();
     database.primary = old.restarted(sinceRegistration(old, lag));
     try {
-      var _ = LostWrites.bump(database.new Log(), 1_000_000_000, null);
+      var _ = LostWrites.bump(database.new Log(), OptionalLong.of(RevisionSkip.MARGIN), null);
     } catch (LogException e) {
       throw new AssertionError(e);
     }

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.OptionalLong;
 import java.util.function.IntToLongFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -115,11 +116,12 @@ public record LastServed(
    * Raises the revision of a stopped store above both its current revision and the last revision
    * that this host is known to have served. This method blocks.
    */
-  public static RevisionSkip bump(Endpoint endpoint, Path file, long amount) throws LogException {
+  public static RevisionSkip bump(Endpoint endpoint, Path file, OptionalLong by)
+      throws LogException {
     try (var log = (RewindableLog) endpoint.openExisting()) {
       LastServed record = read(file);
       return LostWrites.bump(
-          log, amount, record == null ? null : record.knownStateFor(endpoint, log.head(), file));
+          log, by, record == null ? null : record.knownStateFor(endpoint, log.head(), file));
     }
   }
 

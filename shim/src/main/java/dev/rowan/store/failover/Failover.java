@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -147,10 +148,11 @@ public final class Failover {
   /**
    * Bumps the revision of an offline store.
    *
-   * @param amount the amount to add to the highest revision found in either the store or the
-   *     recorded state
+   * @param by the amount to add to the highest revision found in either the store or the recorded
+   *     state. The default grows with the store's age, as an automatic skip does, because clients
+   *     may have seen such a skip since this copy of the store was made
    */
-  public static RevisionSkip bump(RewindableLog log, long amount, @Nullable KnownState recorded)
+  public static RevisionSkip bump(RewindableLog log, OptionalLong by, @Nullable KnownState recorded)
       throws LogException {
     Inspected state = log.inspect();
     FailoverRows rows = FailoverRows.of(state.rows());
@@ -158,6 +160,8 @@ public final class Failover {
     for (FailoverRows.Report report : rows.reports().values()) {
       newest = Math.max(newest, report.revision());
     }
+    long millis = Clock.SYSTEM.millis();
+    long amount = by.orElse(RevisionSkip.MARGIN + rows.revisionsToSkip(newest, recorded, millis));
     if (amount > RowId.REVISION_MAX - newest) {
       throw new IllegalArgumentException(
           "--by is too large: revisions go up to " + RowId.REVISION_MAX);
@@ -165,8 +169,7 @@ public final class Failover {
     long number =
         Math.max(rows.epochNumber(), recorded == null ? 0 : recorded.epoch()) + BUMPED_EPOCHS;
     Epoch epoch = log instanceof FailoverLog ? new Epoch(number, state.primary().timeline()) : null;
-    return Recovery.skip(
-        log, state, newest + amount, RevisionSkip.Cause.COMMAND, epoch, Clock.SYSTEM.millis());
+    return Recovery.skip(log, state, newest + amount, RevisionSkip.Cause.COMMAND, epoch, millis);
   }
 
   /**

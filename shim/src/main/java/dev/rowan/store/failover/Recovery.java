@@ -7,7 +7,6 @@ import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.failover.BatchRange;
 import dev.rowan.dialects.failover.Epoch;
 import dev.rowan.dialects.failover.FailoverLog;
@@ -419,9 +418,7 @@ final class Recovery {
     for (Report report : missing) {
       newest = Math.max(newest, report.revision());
     }
-    // Cap the number of skipped revisions, so that a clock that is wrong by decades can't exhaust
-    // the revision numbers.
-    long amount = Math.min(RevisionSkip.amount(age()), (RowId.REVISION_MAX - newest) / 16);
+    long amount = rows.revisionsToSkip(newest, failover.recorded(), config.clock().millis());
     Cause cause = changed && isPromotion(before) ? Cause.FAILOVER : Cause.RESTORE;
     var _ =
         skip(
@@ -432,14 +429,6 @@ final class Recovery {
             changed ? nextEpoch() : rows.epoch(),
             config.clock().millis());
     LOG.atWarn().addKeyValue("reason", evidence).log("raised the revision and compacted the store");
-  }
-
-  /** Returns an upper bound on the length of the period whose writes were lost. */
-  private Duration age() {
-    KnownState recorded = failover.recorded();
-    long since =
-        rows.timeMillis() != 0 || recorded == null ? rows.timeMillis() : recorded.timeMillis();
-    return since == 0 ? Duration.ZERO : Duration.ofMillis(config.clock().millis() - since);
   }
 
   private String evidence(Timeline before, List<Report> missing) throws LogException {

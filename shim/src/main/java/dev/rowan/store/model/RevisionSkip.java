@@ -16,6 +16,12 @@ import java.time.Duration;
 public record RevisionSkip(long from, long to, long timeMillis, Cause cause) {
   public static final ByteString ID = ByteString.copyFromUtf8("skip");
 
+  /**
+   * The allowance for revisions that were issued without leaving a record. It is the revision bump
+   * that etcd's documentation recommends, and covers a week at 1,500 writes per second.
+   */
+  public static final long MARGIN = 1_000_000_000;
+
   private static final long AMOUNT_MIN = 1_000_000;
 
   /**

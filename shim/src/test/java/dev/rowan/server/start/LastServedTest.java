@@ -1,5 +1,6 @@
 package dev.rowan.server.start;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -10,11 +11,13 @@ import dev.rowan.dialects.RowId;
 import dev.rowan.harness.Directories;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.server.start.Fixtures.Running;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -96,6 +99,33 @@ class LastServedTest {
     }
     assertThat(bump("--by=500")).isZero();
     assertThat(put("new", "--on-lost-writes=stop")).isEqualTo(lost + 501);
+  }
+
+  @Test
+  void bumpOfOldMachineSnapshotExceedsEarlierRaisesAndBumps() throws Exception {
+    Path record = Path.of(file() + "-served");
+    long _ = restoreOlderFile();
+    backdate(record, Duration.ofDays(7));
+    byte[] savedFile = Files.readAllBytes(file());
+    byte[] savedRecord = Files.readAllBytes(record);
+    long seen = put("after the automatic raise");
+
+    for (int restore = 0; restore < 2; restore++) {
+      Files.write(file(), savedFile);
+      Files.write(record, savedRecord);
+      assertThat(bump()).isZero();
+
+      long next = put("after the bump");
+      assertThat(next).isGreaterThan(seen);
+      seen = next;
+    }
+  }
+
+  private static void backdate(Path file, Duration age) throws IOException {
+    LastServed now = requireNonNull(LastServed.read(file));
+    long millis = now.timeMillis() - age.toMillis();
+    new LastServed(now.head(), now.epoch(), now.owner(), millis, now.location(), false, true)
+        .write(file, false);
   }
 
   @Test
