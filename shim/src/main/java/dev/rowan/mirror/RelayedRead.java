@@ -45,12 +45,9 @@ final class RelayedRead {
     if (rejectedBytes == 0) {
       return true;
     }
-    reservedBytes = Math.min(COPIES * responseBytesMax(), memory.bytesMax());
-    if (memory.add(reservedBytes) <= memory.totalBytesMax()) {
-      return true;
-    }
-    var _ = release();
-    return false;
+    long bytes = Math.min(COPIES * responseBytesMax(), memory.bytesMax());
+    reservedBytes = memory.tryAdd(bytes) ? bytes : 0;
+    return reservedBytes > 0;
   }
 
   /** Ends an attempt, and returns whether it had reserved any memory. */

@@ -70,10 +70,27 @@ public final class ResponseMemory {
   /** Adds to the memory in use, or subtracts if the number is negative, and returns the total. */
   public long add(long bytes) {
     long held = heldBytes.addAndGet(bytes);
+    updateCache();
+    return held;
+  }
+
+  /** Adds to the memory in use if the total stays within its limit, and returns whether it did. */
+  public boolean tryAdd(long bytes) {
+    long held;
+    do {
+      held = heldBytes.get();
+      if (held + bytes > totalBytesMax()) {
+        return false;
+      }
+    } while (!heldBytes.compareAndSet(held, held + bytes));
+    updateCache();
+    return true;
+  }
+
+  private void updateCache() {
     if (needsCacheMemory() != cacheSuspended) {
       resizeCache();
     }
-    return held;
   }
 
   private boolean needsCacheMemory() {

@@ -55,6 +55,19 @@ class ResponseMemoryTest {
   }
 
   @Test
+  void refusedReservationTakesNoMemoryAndKeepsTheCache() {
+    memory.shareWithIndex(() -> 122 << 20);
+    cache.put("key", "value");
+    assertThat(memory.tryAdd(60 << 20)).isTrue();
+
+    assertThat(memory.tryAdd((40 << 20) + 1)).isFalse();
+
+    assertThat(cache.asMap()).hasSize(1);
+    assertThat(memory.tryAdd(40 << 20)).isTrue();
+    assertThat(cache.asMap()).isEmpty();
+  }
+
+  @Test
   void unreadJsonLowersTheTotalButNotTheSizeLimit() {
     memory.shareWithIndex(() -> 122 << 20);
     memory.shareWithGateway(memory::jsonBytesMax);
