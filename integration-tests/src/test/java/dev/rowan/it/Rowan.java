@@ -49,6 +49,22 @@ public final class Rowan {
     return new Server("rowan-heap", process.awaitReady(), port, directory);
   }
 
+  /**
+   * Starts a server on a new SQLite file, with the profile and heap that the launcher chooses for a
+   * machine with 128 MiB, and waits until it is ready.
+   */
+  public static Server onSmallMachine(String... flags) {
+    Path directory = Server.newDirectory("rowan-small");
+    int port = Ports.free();
+    List<String> command = new ArrayList<>(List.of("env", "ROWAN_PROFILE=small"));
+    command.addAll(
+        Launcher.command(
+            List.of("-Xmx32m", "-XX:+ExitOnOutOfMemoryError"),
+            arguments(directory, port, "sqlite://" + directory.resolve("rowan.db"), flags)));
+    ServerProcess process = ServerProcess.start(command, directory.resolve("log"));
+    return new Server("rowan-small", process.awaitReady(), port, directory);
+  }
+
   /** Starts a server on a new PostgreSQL database, and waits until it is ready. */
   public static Server overPostgres(String... flags) {
     return over(PostgresServer.shared().newDatabase(), flags);

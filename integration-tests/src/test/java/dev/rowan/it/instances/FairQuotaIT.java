@@ -13,6 +13,8 @@ import dev.rowan.it.Client;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
+import dev.rowan.it.StreamSession.Received;
+import dev.rowan.it.WatchSession;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
@@ -20,6 +22,7 @@ import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.StatusRequest;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.proto.etcdserverpb.WatchResponse;
 import dev.rowan.proto.rowanpb.HistoryGrpc;
 import dev.rowan.proto.rowanpb.HistoryResourcesRequest;
 import dev.rowan.proto.rowanpb.Resource;
@@ -142,6 +145,35 @@ final class FairQuotaIT {
       assertThat(client.kv().range(Requests.all().setLimit(150_000).build()).getKvsCount())
           .isEqualTo(150_000);
     }
+  }
+
+  @Test
+  @Suite.Clients
+  void smallServerWithFullIndexSendsLargestValueWithItsPreviousValue() {
+    String value = "v".repeat((3 << 19) - 100);
+    // The history reserves some of the heap, which leaves the minimum for responses.
+    try (Server server = Rowan.onSmallMachine("--quota-policy=fair", "--history-retention=1h");
+        Client client = server.client();
+        WatchSession watch = client.watch()) {
+      put(client, LEASE, value);
+      long update = client.kv().put(Requests.put(LEASE, value).build()).getHeader().getRevision();
+      assertThatThrownBy(() -> floodWithKeys(client, 8)).hasMessageContaining("too many keys");
+
+      watch.create(Requests.watch(LEASE, LEASE + "0").setStartRevision(update).setPrevKv(true));
+
+      assertThat(response(watch).getCreated()).isTrue();
+      assertThat(response(watch).getEventsList())
+          .extracting(event -> event.getPrevKv().getValue().size())
+          .containsExactly(value.length());
+    }
+  }
+
+  private static WatchResponse response(WatchSession watch) {
+    Received<WatchResponse> next = watch.next();
+    if (next instanceof Received.Response<WatchResponse>(WatchResponse response)) {
+      return response;
+    }
+    throw new AssertionError("the watch ended: " + next);
   }
 
   private static void floodWithKeys(Client client, int digits) {

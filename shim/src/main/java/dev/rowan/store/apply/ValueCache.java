@@ -9,6 +9,7 @@ import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.host.ResponseMemory;
+import dev.rowan.support.Memory;
 import dev.rowan.telemetry.metrics.Registrar;
 import java.util.Arrays;
 import java.util.List;
@@ -31,7 +32,7 @@ public final class ValueCache {
 
   /**
    * The size of a G1 region, as set in jvm.options. G1 allocates whole regions for any array larger
-   * than half a region.
+   * than half a region. The small profile uses a collector without regions.
    */
   private static final int REGION_BYTES = 1 << 20;
 
@@ -87,7 +88,7 @@ public final class ValueCache {
 
   private static int weight(KeyValue kv) {
     int value = kv.getValue().size();
-    if (value > REGION_BYTES / 2) {
+    if (value > REGION_BYTES / 2 && !Memory.isSmallProfile()) {
       value = Math.ceilDiv(value + ENTRY_BYTES, REGION_BYTES) * REGION_BYTES;
     }
     return ENTRY_BYTES + kv.getKey().size() + value;

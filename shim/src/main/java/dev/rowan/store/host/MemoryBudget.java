@@ -52,10 +52,10 @@ public record MemoryBudget(
   private static final long SMALL_INDEX_BYTES = 2L << 20;
 
   /**
-   * The response memory that a large index never takes. A value of etcd's default maximum size
-   * fits.
+   * The response memory that a large index never takes. It fits a watch event with two values of
+   * etcd's default maximum size, their overhead, and the copy that encoding makes.
    */
-  private static final long RESPONSE_BYTES_MIN = 6L << 20;
+  private static final long RESPONSE_BYTES_MIN = (6L << 20) + (4 << 10);
 
   /** Twice the number of keys that kube-apiserver attaches to one lease. */
   private static final int CHANGES_ALWAYS_ALLOWED = 2_000;
