@@ -109,38 +109,27 @@ final class CatchUp implements Runnable {
    * events cannot be read.
    */
   private boolean send(MissedEvents missed) throws LogException {
-    int readRevisions = READ_REVISIONS;
     while (missed.size() > 0) {
-      try {
-        if (!watcher.stream().ready() || !sendBurst(missed, readRevisions)) {
-          return false;
-        }
-      } catch (ResponseRows.NoMemory e) {
-        if (e.temporary()) {
-          pause();
-          return false;
-        }
-        if (readRevisions == 1) {
-          tooLargeRevision = missed.revisionBefore(1);
-          return false;
-        }
-        readRevisions = 1;
+      if (!watcher.stream().ready() || !sendBurst(missed)) {
+        return false;
       }
     }
     return true;
   }
 
   /**
-   * Sends complete revisions until the burst size is reached. If {@code readRevisions} is 1, sends
-   * only one revision. Returns false if nothing was sent.
+   * Sends complete revisions until the burst size is reached. Revisions that are too large to read
+   * together are left for the next calls, which send one each. Returns false if the run must stop.
    */
-  private boolean sendBurst(MissedEvents missed, int readRevisions) throws LogException {
+  private boolean sendBurst(MissedEvents missed) throws LogException {
+    boolean alone = missed.nextIsSentAlone();
+    int to = 0;
     try (ResponseRows rows = ResponseRows.ofEvents(store.values())) {
       List<EncodedEvent> events = new ArrayList<>();
       int at = 0;
       long bytes = 0;
       do {
-        int to = missed.endOf(at, readRevisions);
+        to = missed.endOf(at, alone ? 1 : READ_REVISIONS);
         List<EncodedEvent> more = missed.encode(at, to, rows);
         if (more == null) {
           break; // A compaction has deleted some rows, but earlier events can still be sent.
@@ -148,7 +137,7 @@ final class CatchUp implements Runnable {
         events.addAll(more);
         bytes += more.stream().mapToLong(event -> event.bytes.length).sum();
         at = to;
-      } while (readRevisions > 1 && at < missed.size() && bytes < WatchStream.BURST_BYTES);
+      } while (!alone && at < missed.size() && bytes < WatchStream.BURST_BYTES);
       byte[] header = store.header(view.revision());
       if (at == 0 || !watcher.stream().send(watcher, _ -> header, events)) {
         return false;
@@ -157,6 +146,15 @@ final class CatchUp implements Runnable {
       next = missed.revisionBefore(at) + 1;
       missed.removeFirst(at);
       return true;
+    } catch (ResponseRows.NoMemory e) {
+      if (!alone) {
+        missed.sendAloneThrough(missed.revisionBefore(to));
+      } else if (e.temporary()) {
+        pause();
+      } else {
+        tooLargeRevision = missed.revisionBefore(1);
+      }
+      return !alone;
     }
   }
 

@@ -28,6 +28,9 @@ final class MissedEvents {
   /** The number of events that remained after the latest trim. */
   private int trimmedSize;
 
+  /** The last of the revisions that were too large to read together, or 0. */
+  private long aloneThrough;
+
   /**
    * A change found in the index. {@code previousId} is 0 if there is no previous value to report.
    */
@@ -95,6 +98,15 @@ final class MissedEvents {
    */
   boolean isValidFor(KeyIndexView view) {
     return view.compactRevision() == compactRevision;
+  }
+
+  /** Records that each revision up to the given one needs a response of its own. */
+  void sendAloneThrough(long revision) {
+    aloneThrough = revision;
+  }
+
+  boolean nextIsSentAlone() {
+    return revisionBefore(1) <= aloneThrough;
   }
 
   /** Removes the first {@code count} events after they have been sent. */
