@@ -34,6 +34,15 @@ public record WatchSession(StreamSession<WatchRequest, WatchResponse> stream)
     return stream.next();
   }
 
+  /** Waits for the next response. Fails after a timeout, or if the stream ends. */
+  public WatchResponse response() {
+    Received<WatchResponse> next = next();
+    if (next instanceof Received.Response<WatchResponse>(WatchResponse response)) {
+      return response;
+    }
+    throw new AssertionError("the watch ended: " + next);
+  }
+
   /** Waits for the next response or the end of the stream. Returns empty after the timeout. */
   public Optional<Received<WatchResponse>> poll(Duration atMost) {
     return stream.poll(atMost);

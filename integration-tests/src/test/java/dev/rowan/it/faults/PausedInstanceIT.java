@@ -10,8 +10,6 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
-import dev.rowan.it.StreamSession.Received;
-import dev.rowan.it.StreamSession.Received.Response;
 import dev.rowan.it.WatchSession;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
@@ -149,7 +147,7 @@ final class PausedInstanceIT {
     try (WatchSession watch = onPaused.watch();
         ExecutorService threads = Executors.newSingleThreadExecutor()) {
       watch.create(watcher("a", 0, 1));
-      assertThat(response(watch).getCreated()).isTrue();
+      assertThat(watch.response().getCreated()).isTrue();
 
       paused.process().suspend();
       long compactRevision;
@@ -162,7 +160,7 @@ final class PausedInstanceIT {
       }
 
       assertThat(asked.get()).isEqualTo(all(onBusy));
-      WatchResponse cancelled = response(watch);
+      WatchResponse cancelled = watch.response();
       assertThat(cancelled.getCanceled()).as("W-20").isTrue();
       assertThat(cancelled.getWatchId()).isEqualTo(1);
       assertThat(cancelled.getCompactRevision()).isEqualTo(compactRevision);
@@ -181,19 +179,13 @@ final class PausedInstanceIT {
         .setWatchId(id);
   }
 
-  private static WatchResponse response(WatchSession watch) {
-    Received<WatchResponse> next = watch.next();
-    assertThat(next).isInstanceOf(Response.class);
-    return ((Response<WatchResponse>) next).message();
-  }
-
   private void assertServesNormally(WatchSession watch, long compactRevision) {
     assertThatThrownBy(
             () -> onPaused.kv().range(Requests.get("a").setRevision(compactRevision - 1).build()))
         .hasMessageContaining("has been compacted");
     watch.create(watcher("b", compactRevision, 2));
-    assertThat(response(watch).getCreated()).isTrue();
-    assertThat(response(watch).getEventsList())
+    assertThat(watch.response().getCreated()).isTrue();
+    assertThat(watch.response().getEventsList())
         .map(event -> event.getKv().getValue().toStringUtf8())
         .containsExactly("1", "2");
     long next = put(onPaused, "leased", "9", 8);

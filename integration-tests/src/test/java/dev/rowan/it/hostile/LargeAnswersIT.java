@@ -10,7 +10,6 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
-import dev.rowan.it.StreamSession.Received;
 import dev.rowan.it.WatchSession;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
@@ -18,7 +17,6 @@ import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
-import dev.rowan.proto.etcdserverpb.WatchResponse;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -118,22 +116,14 @@ class LargeAnswersIT {
         WatchSession one = client.watch()) {
       all.create(WatchCreateRequest.newBuilder().setKey(FROM).setRangeEnd(TO).setPrevKv(true));
       one.create(WatchCreateRequest.newBuilder().setKey(bytes("k1")).setPrevKv(true));
-      assertThat(next(all).getCreated()).isTrue();
-      assertThat(next(one).getCreated()).isTrue();
+      assertThat(all.response().getCreated()).isTrue();
+      assertThat(one.response().getCreated()).isTrue();
 
       assertThat(client.kv().deleteRange(DELETE_ALL).getDeleted()).isEqualTo(KEYS);
 
-      assertThat(next(all).getCancelReason()).contains("memory");
-      assertThat(next(one).getEvents(0).getPrevKv().getValue()).isEqualTo(VALUE);
+      assertThat(all.response().getCancelReason()).contains("memory");
+      assertThat(one.response().getEvents(0).getPrevKv().getValue()).isEqualTo(VALUE);
     }
-  }
-
-  private static WatchResponse next(WatchSession watch) {
-    Received<WatchResponse> received = watch.next();
-    if (received instanceof Received.Response<WatchResponse>(WatchResponse response)) {
-      return response;
-    }
-    throw new AssertionError(received);
   }
 
   private static ByteString bytes(String text) {

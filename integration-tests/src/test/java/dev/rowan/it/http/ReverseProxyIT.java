@@ -11,12 +11,10 @@ import dev.rowan.it.Client;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.GoProgram;
 import dev.rowan.it.Server;
-import dev.rowan.it.StreamSession.Received;
 import dev.rowan.it.WatchSession;
 import dev.rowan.it.clients.Program;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.net.tls.Authority;
-import dev.rowan.proto.etcdserverpb.WatchResponse;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
@@ -113,10 +111,10 @@ final class ReverseProxyIT {
         HttpClient http =
             HttpClient.newBuilder().sslContext(authority.clientContext(null)).build()) {
       watch.create(Requests.watch("a"));
-      assertThat(next(watch).getCreated()).isTrue();
+      assertThat(watch.response().getCreated()).isTrue();
 
       assertThat(etcdctl("put", "a", "b")).isEqualTo(new Program(0, "OK\n"));
-      assertThat(next(watch).getEvents(0).getKv().getValue()).isEqualTo(Requests.bytes("b"));
+      assertThat(watch.response().getEvents(0).getKv().getValue()).isEqualTo(Requests.bytes("b"));
       assertThat(etcdctl("lock", "mutex", "echo", "held")).isEqualTo(new Program(0, "held\n"));
       HttpRequest range =
           HttpRequest.newBuilder(URI.create(url + "/v3/kv/range"))
@@ -128,13 +126,6 @@ final class ReverseProxyIT {
     }
 
     assertThat(connections()).isEqualTo("1");
-  }
-
-  private static WatchResponse next(WatchSession watch) {
-    if (watch.next() instanceof Received.Response<WatchResponse>(WatchResponse response)) {
-      return response;
-    }
-    throw new AssertionError("the watch ended");
   }
 
   private Program etcdctl(String... arguments) {

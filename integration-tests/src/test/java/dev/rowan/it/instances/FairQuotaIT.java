@@ -13,7 +13,6 @@ import dev.rowan.it.Client;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
-import dev.rowan.it.StreamSession.Received;
 import dev.rowan.it.WatchSession;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
@@ -22,7 +21,6 @@ import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.StatusRequest;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
-import dev.rowan.proto.etcdserverpb.WatchResponse;
 import dev.rowan.proto.rowanpb.HistoryGrpc;
 import dev.rowan.proto.rowanpb.HistoryResourcesRequest;
 import dev.rowan.proto.rowanpb.Resource;
@@ -161,19 +159,11 @@ final class FairQuotaIT {
 
       watch.create(Requests.watch(LEASE, LEASE + "0").setStartRevision(update).setPrevKv(true));
 
-      assertThat(response(watch).getCreated()).isTrue();
-      assertThat(response(watch).getEventsList())
+      assertThat(watch.response().getCreated()).isTrue();
+      assertThat(watch.response().getEventsList())
           .extracting(event -> event.getPrevKv().getValue().size())
           .containsExactly(value.length());
     }
-  }
-
-  private static WatchResponse response(WatchSession watch) {
-    Received<WatchResponse> next = watch.next();
-    if (next instanceof Received.Response<WatchResponse>(WatchResponse response)) {
-      return response;
-    }
-    throw new AssertionError("the watch ended: " + next);
   }
 
   private static void floodWithKeys(Client client, int digits) {

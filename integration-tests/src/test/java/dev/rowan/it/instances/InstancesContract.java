@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import dev.rowan.it.Client;
 import dev.rowan.it.GoProgram;
 import dev.rowan.it.Server;
-import dev.rowan.it.StreamSession.Received;
 import dev.rowan.it.WatchSession;
 import dev.rowan.it.clients.Program;
 import dev.rowan.it.conformance.Requests;
@@ -18,7 +17,6 @@ import dev.rowan.proto.etcdserverpb.Member;
 import dev.rowan.proto.etcdserverpb.MemberListRequest;
 import dev.rowan.proto.etcdserverpb.MoveLeaderRequest;
 import dev.rowan.proto.etcdserverpb.StatusRequest;
-import dev.rowan.proto.etcdserverpb.WatchResponse;
 import dev.rowan.proto.mvccpb.Event;
 import dev.rowan.proto.mvccpb.Event.EventType;
 import java.io.BufferedReader;
@@ -138,7 +136,7 @@ abstract class InstancesContract {
       servers.getFirst().process().kill();
       List<Event> events = new ArrayList<>();
       while (events.size() < 2) {
-        events.addAll(response(watch).getEventsList());
+        events.addAll(watch.response().getEventsList());
       }
       Duration lived = Duration.ofNanos(System.nanoTime() - granted);
 
@@ -252,12 +250,5 @@ abstract class InstancesContract {
   private static void moveLeader(Client client, long target) {
     var _ =
         client.maintenance().moveLeader(MoveLeaderRequest.newBuilder().setTargetID(target).build());
-  }
-
-  private static WatchResponse response(WatchSession watch) {
-    if (watch.next() instanceof Received.Response<WatchResponse>(WatchResponse response)) {
-      return response;
-    }
-    throw new AssertionError("the stream ended");
   }
 }
