@@ -357,19 +357,24 @@ final class Planner {
 
   /**
    * Returns all existing data that would be overlooked if the server started with an empty store. A
-   * kine table is omitted if the result includes the store that replaced it.
+   * kine table is omitted if the result includes the store that replaced it, or a problem with its
+   * file.
    */
   private List<Finding> otherData() {
     List<Finding> all =
         Stream.concat(Stream.ofNullable(survey.displaced()), survey.neighbours().stream()).toList();
     return all.stream()
-        .filter(data -> !(data instanceof KineData kine && isReplaced(kine, all)))
+        .filter(data -> !(data instanceof KineData kine && isSuperseded(kine, all)))
         .toList();
   }
 
-  private static boolean isReplaced(KineData kine, List<Finding> all) {
+  private static boolean isSuperseded(KineData kine, List<Finding> all) {
     return kine.revision() == 0
-        || all.stream().anyMatch(data -> data instanceof RowanStore store && store.replaces(kine));
+        || all.stream()
+            .anyMatch(data ->
+                data instanceof RowanStore store
+                    ? store.replaces(kine)
+                    : data instanceof Unreadable file && file.location().equals(kine.location()));
   }
 
   private Endpoint staging() {

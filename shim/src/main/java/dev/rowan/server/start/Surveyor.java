@@ -284,6 +284,14 @@ final class Surveyor {
   private void addTracesOfFormerStore(List<Finding> found, Path file) throws LogException {
     var kineFile = new KineFile(file);
     Path kept = kineFile.preservedFile();
+    boolean truncated = Files.isRegularFile(file) && file.toFile().length() == 0;
+    // kine creates its table in a truncated file, whereas a restored kine backup has client data.
+    boolean reinitialized =
+        found.stream()
+            .anyMatch(data ->
+                data instanceof KineData table
+                    && table.location().equals(endpoint)
+                    && !table.hasClientData());
     if (kineFile.isLinked()) {
       String cause =
           ("it is a link to %s, which no longer has a store. A backup may have saved only "
@@ -292,12 +300,10 @@ final class Surveyor {
               .formatted(file);
       var link = new Endpoint.Sqlite(kineFile.staging());
       found.add(new Unreadable(link, new LogException.Corrupt(cause, null)));
-    } else if (Files.isRegularFile(file)
-        && file.toFile().length() == 0
-        && ForeignDataMarker.namesStore(endpoint)) {
+    } else if ((truncated || reinitialized) && ForeignDataMarker.namesStore(endpoint)) {
       String cause =
-          "the file is empty, although it once contained a store. Restore a backup, or "
-              + "delete the file";
+          "the file %s, although it once contained a store. Restore a backup, or delete the file"
+              .formatted(truncated ? "is empty" : "has only an unused kine table");
       found.add(new Unreadable(endpoint, new LogException.Corrupt(cause, null)));
     } else if (kept != null && found.isEmpty()) {
       add(found, kine(new Endpoint.Sqlite(kept)));

@@ -199,6 +199,22 @@ class StartRefusalsTest {
   }
 
   @Test
+  void truncatedStoreIsRefusedAfterKineHasInitializedItsFile() throws Exception {
+    Fixtures.kine(kine, 1);
+    assertThat(served(Fixtures.asKine(kine))).isEqualTo("kine");
+    Files.write(kine, new byte[0]);
+    Fixtures.kine(kine, 0);
+
+    assertThat(refusal(Fixtures.asKine(kine)))
+        .contains("the file has only an unused kine table, although it once contained a store")
+        .doesNotContain("several locations");
+    try (Running running =
+        Running.start(Fixtures.asKine(kine), Map.of("ETCD_BEGIN_EMPTY", "true"))) {
+      assertThat(running.servedDataSet()).isEqualTo("empty");
+    }
+  }
+
+  @Test
   void suggestedCommandIncludesWalDirIfEtcdWalIsElsewhere() throws Exception {
     Fixtures.etcd(data, 1);
     Files.move(data.resolve("member/wal"), dir.resolve("wal"));
