@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.dialects.sql.KineQueries;
 import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
+import dev.rowan.support.Memory;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -49,8 +50,11 @@ public final class KineTable implements AutoCloseable {
   private static final String SNAPSHOT =
       "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY";
 
-  /** The number of rows fetched per query. A row can be as large as 2 MB. */
-  private static final int FETCH_ROWS = 100;
+  /** The maximum number of rows per query. */
+  private static final int FETCH_ROWS = 500;
+
+  /** A query ends with the row at which its values reach this size. */
+  private static final long FETCH_BYTES = Memory.chunkBytes(8 << 20);
 
   private static final ByteString COMPACT_KEY = ByteString.copyFromUtf8(KineQueries.COMPACT_KEY);
   private static final ByteString APISERVER_COMPACT_KEY =
@@ -184,12 +188,26 @@ public final class KineTable implements AutoCloseable {
       checkCount(ids.length, queries.keys(connection));
       for (int from = 0; from < ids.length; from += FETCH_ROWS) {
         int to = Math.min(ids.length, from + FETCH_ROWS);
-        for (LogRow row : live(Arrays.stream(ids, from, to).boxed().toList())) {
-          visitor.row(row);
-        }
+        visit(Arrays.stream(ids, from, to).boxed().toList(), visitor);
       }
     } catch (SQLException e) {
       throw errors.translate(e, "reading kine's table in " + name);
+    }
+  }
+
+  /** Reads the values' sizes first, because a driver may buffer a query's whole result. */
+  private void visit(List<Long> ids, Visitor visitor) throws SQLException, LogException {
+    List<Integer> sizes = queries.valueSizes(connection, ids);
+    checkCount(sizes.size(), ids.size());
+    int to = 0;
+    while (to < ids.size()) {
+      int from = to;
+      for (long bytes = 0; to < ids.size() && bytes < FETCH_BYTES; to++) {
+        bytes += sizes.get(to);
+      }
+      for (LogRow row : live(ids.subList(from, to))) {
+        visitor.row(row);
+      }
     }
   }
 

@@ -12,6 +12,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -92,6 +93,22 @@ public abstract class KineTableContract {
 
     assertThat(rows)
         .containsExactly(live(3, "/b", 3, 1, 3600), live(4, "/a", 2, 2, 0), compactKey(7, "6", 41));
+  }
+
+  @Test
+  void valuesThatNeedSeveralQueriesAreAllReturned() throws Exception {
+    execute(table());
+    List<String> keys = IntStream.range(0, 20).mapToObj(i -> "/" + i).toList();
+    for (int i = 0; i < keys.size(); i++) {
+      change(i + 2L, keys.get(i), 1, 0, 0, 0, "v".repeat(1 << 20));
+    }
+    List<String> read = new ArrayList<>();
+
+    try (KineTable kine = endpoint().openKine()) {
+      kine.rows(row -> read.add(row.key().toStringUtf8()));
+    }
+
+    assertThat(read).isEqualTo(keys);
   }
 
   private static LogRow compactKey(long id, String value, long version) {

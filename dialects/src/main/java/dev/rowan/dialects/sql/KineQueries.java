@@ -10,6 +10,7 @@ import static org.jooq.impl.DSL.table;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;
 import org.jooq.Field;
@@ -86,6 +87,19 @@ public final class KineQueries {
 
   private static Select<?> latestIdPerKey() {
     return select(max(ID).as("id")).from(KINE).groupBy(NAME);
+  }
+
+  /** Returns the size in bytes of each given row's value, ordered by ID. */
+  public List<Integer> valueSizes(Connection connection, List<Long> ids) throws SQLException {
+    List<Integer> sizes = new ArrayList<>();
+    queries.fetch(
+        connection,
+        select(Queries.bytesOrZero(column("value").coerce(byte[].class)))
+            .from(KINE)
+            .where(ID.in(ids))
+            .orderBy(ID),
+        row -> sizes.add(row.getInt(1)));
+    return sizes;
   }
 
   /**
