@@ -168,6 +168,9 @@ public final class PostgresDatabase extends ServerDatabase {
   public FailoverLog openLog() throws LogException {
     HikariDataSource pool = open();
     warnOfReaders(pool);
+    if (pooled) {
+      warnOfIsolation(pool);
+    }
     if (pooled && !properties.containsKey(POOLER)) {
       LOG.atInfo()
           .addKeyValue("database", name())
@@ -178,6 +181,21 @@ public final class PostgresDatabase extends ServerDatabase {
     PostgresListener listener = new PostgresListener(source(), schema().channel(), !listens());
     return new PostgresLog(
         this, new PostgresConnections(this, pool, listener::reconnect), listener);
+  }
+
+  /**
+   * Warns if the isolation level is stricter than in {@link #SESSION}, which a pooler can't use.
+   */
+  private static void warnOfIsolation(DataSource pool) {
+    try (Connection connection = pool.getConnection()) {
+      if (connection.getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED) {
+        LOG.warn(
+            "behind a pooler, this role's isolation level can hide rows while a table is rebuilt;"
+                + " set its default_transaction_isolation to 'read committed'");
+      }
+    } catch (SQLException e) {
+      LOG.debug("cannot read the isolation level", e);
+    }
   }
 
   /**

@@ -128,4 +128,20 @@ final class PgBouncerStartIT {
       assertThat(server.process().log()).doesNotContain("connected through a pooler");
     }
   }
+
+  @Test
+  void stricterDefaultIsolationIsReportedOnlyBehindPooler() throws SQLException {
+    try (Connection connection = PostgresServer.connect(direct);
+        Statement statement = connection.createStatement()) {
+      statement.execute(
+          "ALTER DATABASE %s SET default_transaction_isolation = 'repeatable read'"
+              .formatted(connection.getCatalog()));
+    }
+
+    try (Server unpooled = Rowan.over(direct);
+        Server pooled = Rowan.over(endpoint)) {
+      assertThat(unpooled.process().log()).doesNotContain("default_transaction_isolation");
+      assertThat(pooled.process().log()).containsOnlyOnce("default_transaction_isolation");
+    }
+  }
 }
