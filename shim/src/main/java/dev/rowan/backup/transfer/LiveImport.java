@@ -129,6 +129,12 @@ public final class LiveImport {
     }
   }
 
+  /** Returns whether an import failed because the server didn't deliver its snapshot. */
+  public static boolean isFailedDownload(CommandException failure) {
+    return failure.getCause() instanceof StatusException
+        || failure.getCause() instanceof TimeoutException;
+  }
+
   private static @Nullable SnapshotResponse nextPart(
       LiveEtcd etcd, BlockingClientCall<?, SnapshotResponse> parts, BooleanSupplier failed)
       throws StatusException, InterruptedException, CommandException {

@@ -15,7 +15,6 @@ import dev.rowan.mirror.source.MirrorConfig;
 import dev.rowan.mirror.source.Source;
 import dev.rowan.mirror.source.SourceClient;
 import dev.rowan.mirror.source.SourceWatch;
-import dev.rowan.proto.etcdserverpb.ResponseHeader;
 import dev.rowan.proto.etcdserverpb.StatusResponse;
 import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.store.StoreConfig;
@@ -104,8 +103,7 @@ public final class InitialCopy implements AutoCloseable {
       if (responsive.isEmpty()) {
         return false;
       }
-      Map.Entry<SourceClient, StatusResponse> first = responsive.entrySet().iterator().next();
-      copy(first.getKey(), first.getValue(), target);
+      copyFromAny(responsive, target);
       done = 1;
       return true;
     } catch (StatusRuntimeException e) {
@@ -151,6 +149,29 @@ public final class InitialCopy implements AutoCloseable {
     return responsive;
   }
 
+  /**
+   * Tries the members in order until one delivers its snapshot. A member can respond to checks and
+   * still fail every download, for example if its route loses large packets.
+   */
+  private void copyFromAny(Map<SourceClient, StatusResponse> members, Endpoint target)
+      throws CommandException, LogException {
+    int untried = members.size();
+    for (Map.Entry<SourceClient, StatusResponse> member : members.entrySet()) {
+      untried--;
+      try {
+        copy(member.getKey(), member.getValue(), target);
+        return;
+      } catch (CommandException e) {
+        if (untried == 0 || stopRequested.isDone() || !LiveImport.isFailedDownload(e)) {
+          throw e;
+        }
+        log.atWarn()
+            .addKeyValue("error", e.getMessage())
+            .log("cannot download this member's snapshot; trying the next URL of --follow");
+      }
+    }
+  }
+
   private void copy(SourceClient member, StatusResponse status, Endpoint target)
       throws CommandException, LogException {
     try (DatabaseLog empty = target.open(false)) {
@@ -168,20 +189,20 @@ public final class InitialCopy implements AutoCloseable {
             log.atWarn()
                 .addKeyValue("problem", problem)
                 .log("the source has higher request limits than Rowan"));
-    ResponseHeader header = status.getHeader();
+    // The status may predate a long, failed download from another member, and the source may have
+    // compacted its revision since.
+    long revision = member.revision();
     Ownership ownership =
         Ownership.newBuilder()
             .setPhase(Ownership.Phase.FOLLOWING)
-            .setSourceClusterId(header.getClusterId())
+            .setSourceClusterId(status.getHeader().getClusterId())
             .addAllMembers(member.members())
             .build();
     log.atInfo().addKeyValue("url", member).log("copying the source");
     close();
     watch =
         SourceWatch.open(
-            member,
-            header.getRevision() + 1,
-            TempFile.nearestExistingDirectory(target.spoolDirectory()));
+            member, revision + 1, TempFile.nearestExistingDirectory(target.spoolDirectory()));
     var copying = new CompletableFuture<Void>();
     var _ =
         CompletableFuture.anyOf(stopRequested, copying).thenRun(() -> abortIfStopRequested(member));
@@ -194,7 +215,7 @@ public final class InitialCopy implements AutoCloseable {
           .addKeyValue("check", imported.note())
           .log("copied the source");
       comparison = imported.isVerified() ? imported.note() : null;
-      if (imported.report().head().revision() < header.getRevision()) {
+      if (imported.report().head().revision() < revision) {
         // The watch is discarded because it would miss the events right after the snapshot. This
         // can happen behind a load balancer, where the snapshot may come from a lagging member.
         close();
