@@ -13,25 +13,31 @@ import org.jspecify.annotations.Nullable;
 public final class FoundRows {
   private final Positions positions;
   private final @Nullable LogRow[] found;
-  private long bytesLeft;
+  private final long bytesMax;
+  private long bytes;
 
   public FoundRows(long[] ids, long bytesMax) {
     this.positions = new Positions(ids);
     this.found = new @Nullable LogRow[ids.length];
-    this.bytesLeft = bytesMax;
+    this.bytesMax = bytesMax;
   }
 
   /** Adds the rows of a query result, stopping when their total size exceeds the limit. */
   public void addAll(ResultSet result) throws SQLException {
     while (!tooLarge() && result.next()) {
       LogRow row = Columns.row(result);
-      bytesLeft -= row.value().size();
+      bytes += row.value().size();
       positions.put(row, found);
     }
   }
 
   public boolean tooLarge() {
-    return bytesLeft < 0;
+    return bytes > bytesMax;
+  }
+
+  /** Returns the total size of the values that have been added. */
+  public long bytes() {
+    return bytes;
   }
 
   /** Returns the rows in the order of the requested ids, or null if they exceed the size limit. */

@@ -64,11 +64,14 @@ public record LogReads(Connection connection, Sql sql) {
         RenderedStatement.VALUE_ROWS,
         RowId.last(known.revision()),
         row -> page.add(Columns.row(row)));
+    return page.full() ? page.endEarly() : page.end(metaAfter(known));
+  }
+
+  /** Reads the meta rows that have changed since the caller's last known head. */
+  public List<MetaRow> metaAfter(Head known) throws SQLException {
     List<MetaRow> changed = new ArrayList<>();
-    if (!page.full()) {
-      meta(changed::add, RenderedStatement.META_AFTER, known.position());
-    }
-    return page.end(changed);
+    meta(changed::add, RenderedStatement.META_AFTER, known.position());
+    return changed;
   }
 
   /** Reads the meta rows that haven't been removed, sorted by bucket and id. */

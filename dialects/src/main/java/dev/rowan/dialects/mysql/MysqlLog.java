@@ -160,11 +160,11 @@ final class MysqlLog extends ServerLog {
   @Override
   public @Nullable Changes acquireWriteLockForRetry(Head known, int rowsMax) {
     try {
-      Changes few = reads.fewChangesUnderLock(writeLock.acquire(known), known, rowsMax);
+      Changes few = reads.changes().underLock(writeLock.acquire(known), known, rowsMax);
       return few == null ? changesSince(known, rowsMax) : few;
     } catch (SQLException | LogException e) {
       LOG.atDebug().addKeyValue("error", e.getMessage()).log("appending without the write lock");
-      writeLock.release();
+      writeLock.abandon();
       return null;
     }
   }

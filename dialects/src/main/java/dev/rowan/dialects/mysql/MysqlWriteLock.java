@@ -43,8 +43,8 @@ final class MysqlWriteLock {
   }
 
   /**
-   * Acquires the lock, and returns its connection. The caller must call {@link #release} even if
-   * this method fails.
+   * Acquires the lock, and returns its connection. The caller must call {@link #abandon} if this
+   * method fails.
    */
   Connection acquire(Head known) throws SQLException, LogException {
     Connection connection = connections.take("acquiring the write lock in");
@@ -72,6 +72,14 @@ final class MysqlWriteLock {
     Connection connection = held;
     held = null;
     return connection;
+  }
+
+  /** Releases the lock by closing its connection, which may have unread results after a failure. */
+  void abandon() {
+    if (held != null) {
+      connections.evict(held);
+      held = null;
+    }
   }
 
   void release() {

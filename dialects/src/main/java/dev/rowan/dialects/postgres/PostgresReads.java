@@ -102,8 +102,11 @@ final class PostgresReads extends ServerReads {
   @Override
   protected Changes changesSince(Connection connection, Head known, int rowsMax)
       throws SQLException, LogException {
-    Changes page = page(CHANGES.find(connection, schema, known, rowsMax), known, rowsMax);
-    return page == null ? changesInPages(connection, known, rowsMax) : page;
+    PostgresChanges.Found found = CHANGES.find(connection, schema, known, rowsMax);
+    Changes page = page(found, known, rowsMax);
+    return page != null
+        ? page
+        : changesThrough(connection, known, found.rows().getFirst().revision());
   }
 
   /**

@@ -1,14 +1,17 @@
 package dev.rowan.dialects.server;
 
 import dev.rowan.dialects.Columns;
-import dev.rowan.dialects.LogScans.ScanVisitor;
+import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.sql.RenderedStatement;
+import dev.rowan.dialects.sql.Sql;
 import dev.rowan.support.Memory;
+import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * Reads rows and their values from a database server, using queries whose results are bounded in
@@ -26,24 +29,28 @@ final class PagedScan {
 
   private final PreparedStatement lengths;
   private final PreparedStatement rows;
-  private final ScanVisitor visitor;
+  private final Consumer<LogRow> visitor;
 
-  /**
-   * Creates a scan from two queries. Each selects a range of IDs in order, excluding the lower
-   * bound and including the upper bound.
-   *
-   * @param lengths selects the ID and the combined length of key and value for the first {@link
-   *     RenderedStatement#LOAD_ROWS} rows
-   * @param rows selects complete rows
-   */
-  PagedScan(PreparedStatement lengths, PreparedStatement rows, ScanVisitor visitor) {
+  private PagedScan(PreparedStatement lengths, PreparedStatement rows, Consumer<LogRow> visitor) {
     this.lengths = lengths;
     this.rows = rows;
     this.visitor = visitor;
   }
 
-  void run(long throughId) throws SQLException {
-    long last = -1;
+  /**
+   * Visits the rows in the ID range (after, through] in order. The caller provides the snapshot.
+   */
+  static void run(
+      Connection connection, Sql sql, long afterId, long throughId, Consumer<LogRow> visitor)
+      throws SQLException {
+    try (PreparedStatement lengths = sql.prepare(connection, RenderedStatement.LENGTHS_BETWEEN);
+        PreparedStatement rows = sql.prepare(connection, RenderedStatement.ROWS_BETWEEN)) {
+      new PagedScan(lengths, rows, visitor).visit(afterId, throughId);
+    }
+  }
+
+  private void visit(long afterId, long throughId) throws SQLException {
+    long last = afterId;
     for (List<Long> ends = page(last, throughId); !ends.isEmpty(); ends = page(last, throughId)) {
       for (long end : ends) {
         between(last, end);
@@ -81,7 +88,7 @@ final class PagedScan {
     rows.setLong(2, through);
     try (ResultSet result = rows.executeQuery()) {
       while (result.next()) {
-        visitor.row(Columns.row(result));
+        visitor.accept(Columns.row(result));
       }
     }
   }

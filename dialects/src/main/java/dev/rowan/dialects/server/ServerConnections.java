@@ -290,6 +290,11 @@ public abstract class ServerConnections implements AutoCloseable {
     endLongCall();
   }
 
+  /** Closes a connection from {@link #take}, instead of returning it to the pool. */
+  public final void evict(Connection connection) {
+    pool.evictConnection(connection);
+  }
+
   private void endLongCall() {
     grow(-1);
     longCallPermits.release();

@@ -8,8 +8,10 @@ import dev.rowan.dialects.FoundRows;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogReads;
+import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.LogScans.ScanVisitor;
 import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.Schema;
 import dev.rowan.dialects.StoreSummary;
 import dev.rowan.dialects.failover.Primary;
@@ -81,7 +83,7 @@ public abstract class ServerReads {
   }
 
   /** Checks the schema version to detect history tables that another instance has added. */
-  protected final void noteVersion(Connection connection, int schemaVersion) throws SQLException {
+  public final void noteVersion(Connection connection, int schemaVersion) throws SQLException {
     if (!hasHistory
         && Schema.tableVersion(schemaVersion) >= Schema.HISTORY
         && database.ownsHistory(connection)) {
@@ -214,24 +216,49 @@ public abstract class ServerReads {
       CountedRows counted = new CountedRows(connection, sql);
       ScanVisitor counting = counted.counting(visitor);
       new LogReads(connection, sql).liveMeta(counting::meta);
-      try (PreparedStatement lengths = sql.prepare(connection, RenderedStatement.LENGTHS_BETWEEN);
-          PreparedStatement rows = sql.prepare(connection, RenderedStatement.ROWS_BETWEEN)) {
-        new PagedScan(lengths, rows, counting).run(throughId);
-      }
+      PagedScan.run(connection, sql, -1, throughId, counting::row);
       counted.checkThrough(throughId);
     }
     endSnapshot(connection);
   }
 
-  /**
-   * Reads the changes made since the caller's last known head. Uses one transaction, and fetches a
-   * few rows per query.
-   */
-  protected final Changes changesInPages(Connection connection, Head known, int rowsMax)
+  /** Reads the rows of a page of changes, within a snapshot. */
+  protected interface PageRows {
+    /** Returns whether the page now has all rows up to the snapshot's head. */
+    boolean addTo(ChangesPage page, Head head) throws SQLException, LogException;
+  }
+
+  /** Reads a page of changes that ends with the given revision, however large that revision is. */
+  protected final Changes changesThrough(Connection connection, Head known, long revision)
+      throws SQLException, LogException {
+    long after = RowId.last(known.revision());
+    return changesInTransaction(
+        connection,
+        known,
+        Integer.MAX_VALUE,
+        (page, head) -> {
+          List<LogRow> rows = new ArrayList<>();
+          PagedScan.run(connection, database.sql(), after, RowId.last(revision), rows::add);
+          for (LogRow row : rows) {
+            if (!page.add(row)) {
+              return false;
+            }
+          }
+          return revision >= head.revision();
+        });
+  }
+
+  /** Reads a page of the changes since the caller's last known head, with several queries. */
+  protected final Changes changesInTransaction(
+      Connection connection, Head known, int rowsMax, PageRows rows)
       throws SQLException, LogException {
     beginSnapshot(connection);
-    ChangesPage page = head(connection, known.position()).pageAfter(known, rowsMax);
-    Changes changes = new LogReads(connection, database.sql()).changes(known, page);
+    Snapshot snapshot = head(connection, known.position());
+    ChangesPage page = snapshot.pageAfter(known, rowsMax);
+    Changes changes =
+        rows.addTo(page, snapshot.head())
+            ? page.end(new LogReads(connection, database.sql()).metaAfter(known))
+            : page.endEarly();
     new CountedRows(connection, database.sql()).check(known, changes);
     List<Head> heads = changes.more() ? List.of() : heads(connection, known, changes.head());
     endSnapshot(connection);

@@ -146,10 +146,7 @@ public enum RenderedStatement {
   /** The maximum number of rows for a query that doesn't read values. */
   public static final int LOAD_ROWS = 10_000;
 
-  /**
-   * The maximum number of rows for a query that reads values. A result can reach 96 MB, since
-   * etcd's default limit allows 1.5 MiB per row.
-   */
+  /** The number of rows that a query for changes may read beyond the end of a page. */
   public static final int VALUE_ROWS = 64;
 
   /** How long an instance is considered alive after its last heartbeat. */

@@ -91,6 +91,48 @@ final class MysqlLogTest extends ServerLogContract {
     return Server.isOwn();
   }
 
+  /** A full page skips the meta rows and heads, of which the driver has fetched only a few. */
+  @Test
+  void skippedResultsDoNotAffectLaterAppends() throws LogException {
+    Head first = batches.head();
+    for (int i = 0; i < 3 * MysqlReads.FETCHED_ROWS; i++) {
+      ByteString id = ByteString.copyFromUtf8("lease" + i);
+      log.append(batches.next(List.of(batches.put("k", "v")), new MetaRow("lease", id, id)));
+
+      assertThat(log.changesSince(first, 1).rows()).hasSize(1);
+      assertThat(log.head()).isEqualTo(batches.head());
+      assertThat(log.acquireWriteLockForRetry(first, 1)).isNotNull();
+    }
+    log.releaseWriteLock();
+  }
+
+  /** Both reads fail at the first result of their packet, while the others are still unread. */
+  @Test
+  void failedReadOfChangesDoesNotAffectLaterAppends() throws LogException {
+    Head first = batches.head();
+    Head diverged =
+        new Head(
+            first.position(),
+            first.revision(),
+            first.compactRevision(),
+            first.token() + 1,
+            first.clusterId());
+    List<LogRow> rows = new ArrayList<>();
+    for (int i = 0; i < 20; i++) {
+      rows.add(batches.put("k" + i, "v"));
+      log.append(batches.next(rows.getLast()));
+      if (i % 2 == 0) {
+        assertThat(log.acquireWriteLockForRetry(diverged, 100)).isNull();
+      } else {
+        assertThatThrownBy(() -> log.changesSince(diverged, 100))
+            .isInstanceOf(LogException.Rewound.class);
+      }
+      assertThat(log.head()).isEqualTo(batches.head());
+    }
+
+    assertThat(log.changesSince(first, 100).rows()).isEqualTo(rows);
+  }
+
   /** Escaping turns each quote character into two bytes, so these rows need several packets. */
   @Test
   void multiPacketBatchIsAppendedAtomically() throws LogException {

@@ -26,12 +26,14 @@ import dev.rowan.dialects.failover.BatchRange;
 import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.dialects.failover.Primary;
 import dev.rowan.dialects.sql.RenderedStatement;
+import dev.rowan.harness.Seed;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -103,6 +105,67 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
     }
 
     assertThat(clusterIds).hasSize(1);
+  }
+
+  /** The sizes vary so that queries end before, inside and after revisions and pages. */
+  @Test
+  void changesAreCompleteWhateverTheirSizes() throws LogException {
+    var random = new SplittableRandom(Seed.get());
+    for (int round = 0; round < 6; round++) {
+      Head known = batches.head();
+      List<LogRow> written = new ArrayList<>();
+      List<MetaRow> meta = new ArrayList<>();
+      for (int batch = random.nextInt(1, 4); batch > 0; batch--) {
+        List<LogRow> rows = randomRows(random);
+        ByteString id = ByteString.copyFromUtf8(round + "-" + batch);
+        meta.add(new MetaRow("lease", id, id));
+        log.append(batches.next(rows, meta.getLast()));
+        written.addAll(rows);
+      }
+
+      int rowsMax = random.nextBoolean() ? 100 : 10_000;
+      List<LogRow> read = new ArrayList<>();
+      CommitLog.Changes page;
+      do {
+        page = log.changesSince(known, rowsMax);
+        known = page.head();
+        read.addAll(page.rows());
+      } while (page.more());
+
+      assertThat(read).isEqualTo(written);
+      assertThat(page.meta()).containsExactlyInAnyOrderElementsOf(meta);
+      assertThat(known).isEqualTo(batches.head());
+      assertThat(log.rows(written.stream().mapToLong(LogRow::id).toArray())).isEqualTo(written);
+    }
+  }
+
+  /** Returns one large revision, many small ones, or a few large values. */
+  private List<LogRow> randomRows(SplittableRandom random) {
+    List<LogRow> rows = new ArrayList<>(List.of(batches.put("first", "")));
+    int kind = random.nextInt(3);
+    int count = random.nextInt(List.of(12_000, 600, 20).get(kind));
+    for (int i = 0; i < count; i++) {
+      rows.add(
+          kind == 0
+              ? batches.sameRevision(rows.getLast(), "k" + i)
+              : batches.put("k" + i, "v".repeat(kind == 1 ? 10 : 1 << 20)));
+    }
+    return rows;
+  }
+
+  /** Detecting the new tables needs a query while the changes are still being received. */
+  @Test
+  void changesAreCompleteAfterAnotherInstanceAddsHistory() throws LogException {
+    Head known = batches.head();
+    List<LogRow> rows = IntStream.range(0, 30).mapToObj(i -> batches.put("k" + i, "v")).toList();
+    try (RevisionLog other = open()) {
+      var _ = other.keepHistory(List.of());
+      other.append(batches.next(rows));
+    }
+
+    assertThat(log.changesSince(known, 100).rows()).isEqualTo(rows);
+    log.append(batches.next(batches.put("k", "v")));
+    assertThat(log.head()).isEqualTo(batches.head());
   }
 
   @Test

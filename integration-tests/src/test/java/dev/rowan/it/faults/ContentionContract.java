@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.harness.DatabaseServer;
 import dev.rowan.it.Client;
 import dev.rowan.it.Rowan;
@@ -12,6 +13,7 @@ import dev.rowan.it.Server;
 import dev.rowan.it.SlowLink;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
+import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import java.io.IOException;
 import java.sql.Connection;
@@ -27,10 +29,10 @@ import org.junit.jupiter.api.Test;
 abstract class ContentionContract {
   private static final int ROUNDS = 5;
 
-  abstract DatabaseServer database();
+  /** The latency between the distant instance and the database. */
+  private static final Duration ROUND_TRIP = Duration.ofMillis(100);
 
-  /** Returns the latency between the distant instance and the database. */
-  abstract Duration roundTrip();
+  abstract DatabaseServer database();
 
   abstract Connection connect(String endpoint) throws SQLException;
 
@@ -70,11 +72,39 @@ abstract class ContentionContract {
     });
   }
 
+  /** With only a few dozen rows per round trip, both reads would time out. */
+  @Test
+  void distantInstanceListsManyKeysAndCatchesUpWithTheirDeletion() throws IOException {
+    int keys = 30_000;
+    String endpoint = database().newDatabase();
+    int port = database().port();
+    try (Server nearby = Rowan.over(endpoint);
+        Client toNearby = nearby.client();
+        var link = new SlowLink(port, ROUND_TRIP)) {
+      for (int first = 0; first < keys; first += 100) {
+        TxnRequest.Builder puts = TxnRequest.newBuilder();
+        for (int i = first; i < first + 100; i++) {
+          puts.addSuccess(Requests.op(Requests.put("a" + i, "v")));
+        }
+        toNearby.kv().txn(puts.build());
+      }
+      try (Server distant = Rowan.over(endpoint.replace(":" + port, ":" + link.port()));
+          Client toDistant = distant.client()) {
+        RangeRequest list = Requests.get("a").setRangeEnd(ByteString.copyFromUtf8("b")).build();
+        assertThat(toDistant.kv().range(list).getKvsCount()).isEqualTo(keys);
+
+        toNearby.kv().deleteRange(Requests.delete("a", "b").build());
+
+        assertThat(toDistant.kv().range(list).getKvsCount()).isZero();
+      }
+    }
+  }
+
   private void whileNearbyInstanceIsBusy(BiConsumer<Client, Client> round) throws IOException {
     String endpoint = database().newDatabase();
     int port = database().port();
     try (Server nearby = Rowan.over(endpoint);
-        var link = new SlowLink(port, roundTrip());
+        var link = new SlowLink(port, ROUND_TRIP);
         Server distant = Rowan.over(endpoint.replace(":" + port, ":" + link.port()));
         Client toNearby = nearby.client();
         Client toDistant = distant.client();

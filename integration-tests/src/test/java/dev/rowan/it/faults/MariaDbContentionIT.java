@@ -5,7 +5,6 @@ import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.Suite;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 
 /** Runs the contention tests against Rowan on MariaDB. */
 @Suite.Databases
@@ -13,12 +12,6 @@ final class MariaDbContentionIT extends ContentionContract {
   @Override
   DatabaseServer database() {
     return MariaDbServer.shared();
-  }
-
-  /** An instance reads only 64 rows per round trip, and must keep up with the busy instance. */
-  @Override
-  Duration roundTrip() {
-    return Duration.ofMillis(10);
   }
 
   @Override

@@ -5,7 +5,6 @@ import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 
 /** Runs the contention tests against Rowan on PostgreSQL. */
 @Suite.Databases
@@ -13,11 +12,6 @@ final class PostgresContentionIT extends ContentionContract {
   @Override
   DatabaseServer database() {
     return PostgresServer.shared();
-  }
-
-  @Override
-  Duration roundTrip() {
-    return Duration.ofMillis(100);
   }
 
   @Override

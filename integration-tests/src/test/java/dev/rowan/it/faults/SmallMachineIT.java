@@ -3,6 +3,7 @@ package dev.rowan.it.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.harness.MariaDbServer;
@@ -13,6 +14,7 @@ import dev.rowan.harness.ServerProcess;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Launcher;
+import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.StreamSession.Received;
 import dev.rowan.it.WatchSession;
@@ -33,6 +35,10 @@ import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -87,6 +93,17 @@ final class SmallMachineIT {
     arguments.add((hasDatabase ? "--state-dir=" : "--data-dir=") + data);
     arguments.add("--listen-client-urls=http://127.0.0.1:" + port);
     return launch(port, arguments);
+  }
+
+  private Server startAsKine() {
+    int port = Ports.free();
+    return launch(
+        port,
+        List.of(
+            "kine",
+            "--endpoint=sqlite://" + data.resolve("state.db"),
+            "--listen-address=127.0.0.1:" + port,
+            "--metrics-bind-address=0"));
   }
 
   private Server launch(int port, List<String> arguments) {
@@ -224,15 +241,7 @@ final class SmallMachineIT {
 
   @Test
   void kineCommandRejectsValueThatWouldExhaustHeap() {
-    int port = Ports.free();
-    try (Server server =
-            launch(
-                port,
-                List.of(
-                    "kine",
-                    "--endpoint=sqlite://" + data.resolve("state.db"),
-                    "--listen-address=127.0.0.1:" + port,
-                    "--metrics-bind-address=0"));
+    try (Server server = startAsKine();
         Client client = server.client()) {
       var put = PutRequest.newBuilder().setKey(LIST.getKey());
 
@@ -315,6 +324,75 @@ final class SmallMachineIT {
       assertThat(client.kv().range(LIST).getKvsList())
           .hasSize(1_000)
           .allMatch(kv -> kv.getVersion() == transactions / 10);
+    }
+  }
+
+  @Test
+  void kineTableWhoseValuesExceedHeapIsImported() throws SQLException {
+    try (Connection kine = DriverManager.getConnection("jdbc:sqlite:" + data.resolve("state.db"));
+        Statement statement = kine.createStatement()) {
+      statement.execute(
+          "CREATE TABLE kine (id INTEGER PRIMARY KEY, name TEXT, created, deleted,"
+              + " create_revision, prev_revision, lease, value BLOB, old_value BLOB)");
+      for (int id = 2; id < 62; id++) {
+        statement.execute(
+            "INSERT INTO kine VALUES (%1$d, '/small/%1$d', 1, 0, 0, 0, 0, zeroblob(1000000), NULL)"
+                .formatted(id));
+      }
+    }
+
+    try (Server server = startAsKine();
+        Client client = server.client()) {
+      var page = client.kv().range(LIST.toBuilder().setLimit(1).build());
+      assertThat(page.getCount()).isEqualTo(60);
+      assertThat(page.getKvs(0).getValue().size()).isEqualTo(1_000_000);
+    }
+  }
+
+  @Test
+  void backupOnPostgresReadsChangesThatExceedHeap() {
+    assertLargeValuesAreArchived(PostgresServer.shared().newDatabase(), 1_200_000);
+  }
+
+  @Test
+  void backupOnMariaDbReadsChangesThatExceedHeap() {
+    assertLargeValuesAreArchived(MariaDbServer.shared().newDatabase(), 480_000);
+  }
+
+  /** The response that reveals the pruning also contains the large values. */
+  @Test
+  void instanceOnMariaDbReloadsAfterMissingLargeValuesAndTheirPruning() {
+    String endpoint = MariaDbServer.shared().newDatabase();
+    try (Server other = Rowan.over(endpoint);
+        Server server = start("--endpoint=" + endpoint);
+        Client writer = other.client();
+        Client client = server.client()) {
+      server.process().suspend();
+      var put = Requests.put("k", "v".repeat(480_000)).build();
+      IntStream.range(0, 70).forEach(_ -> writer.kv().put(put));
+      writer.kv().compact(CompactionRequest.newBuilder().setRevision(4).setPhysical(true).build());
+      server.process().resume();
+
+      assertThat(client.kv().range(Requests.get("k").build()).getKvs(0).getVersion()).isEqualTo(70);
+      assertThat(server.process().log()).contains("missed pruned revisions");
+    }
+  }
+
+  /** The interval is so long that the backup reads all changes at shutdown. */
+  private void assertLargeValuesAreArchived(String endpoint, int valueBytes) {
+    try (Server server =
+            start(
+                "--endpoint=" + endpoint,
+                "--backup-url=file://" + Server.newDirectory("small-archive"),
+                "--backup-interval=10m");
+        Client client = server.client()) {
+      await().until(() -> server.process().log().contains("began a generation"));
+      var put = Requests.put("k", "v".repeat(valueBytes)).build();
+      IntStream.range(0, 36_000_000 / valueBytes).forEach(_ -> client.kv().put(put));
+
+      assertThat(server.process().terminate()).isZero();
+      assertThat(server.process().log())
+          .doesNotContain("\"level\":\"error\"", "lacks the last changes");
     }
   }
 
