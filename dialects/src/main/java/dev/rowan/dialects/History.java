@@ -163,6 +163,9 @@ public interface History {
    */
   List<@Nullable LogRow> rows(long[] ids) throws LogException;
 
+  /** Like {@link #rows}, but reads only the size of each value. */
+  List<@Nullable BareRow> bareRows(long[] ids) throws LogException;
+
   /**
    * Reads the timestamps of the given revisions, in the same order. Each is in milliseconds since
    * the epoch, by the clock of the instance that wrote the revision, and is at most one second too

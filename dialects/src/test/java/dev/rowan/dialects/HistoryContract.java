@@ -84,6 +84,8 @@ public interface HistoryContract extends LogFixture {
     assertThat(log().bareRows(all)).containsExactly(null, null, null, bare(5), null, null, bare(8));
     assertThat(history.rows(all))
         .containsExactly(row(2), row(3), row(4), null, row(6), row(7), null);
+    assertThat(history.bareRows(all))
+        .containsExactly(bare(2), bare(3), bare(4), null, bare(6), bare(7), null);
     assertThat(LoadedLog.from(log()).rows()).hasSize(2);
   }
 

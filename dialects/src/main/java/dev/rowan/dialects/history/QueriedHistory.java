@@ -28,6 +28,7 @@ import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.sql.Queries;
 import dev.rowan.support.Throttle;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
@@ -36,12 +37,13 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.OrderField;
 import org.jooq.Select;
-import org.jooq.SelectJoinStep;
+import org.jooq.SelectWhereStep;
 import org.jooq.Table;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -200,7 +202,7 @@ public abstract class QueriedHistory implements History {
         keys.containing().isEmpty()
             ? noCondition()
             : position(HISTORY.KEY.coerce(String.class), part).gt(inline(0));
-    Select<?> query = bareRows().where(containing, rows).orderBy(order).limit(rowsMax);
+    Select<?> query = selectBareRows().where(containing, rows).orderBy(order).limit(rowsMax);
     Queries loaded = statements.get().queries();
     List<BareRow> found =
         read(connection -> {
@@ -213,7 +215,7 @@ public abstract class QueriedHistory implements History {
         : new Page(found, new Cursor(found.getLast().id(), found.getLast().key()));
   }
 
-  private static SelectJoinStep<?> bareRows() {
+  private static SelectWhereStep<?> selectBareRows() {
     return select(
             HISTORY.ID,
             HISTORY.KEY,
@@ -246,7 +248,7 @@ public abstract class QueriedHistory implements History {
                 .and(HISTORY.ID.lt(beforeIds[i])));
       }
       fetch(
-          bareRows().where(or(replaced)),
+          selectBareRows().where(or(replaced)),
           result -> {
             BareRow row = Columns.bareRow(result);
             rows.put(new End(row.key(), result.getLong(7)), row);
@@ -261,24 +263,44 @@ public abstract class QueriedHistory implements History {
 
   @Override
   public List<@Nullable LogRow> rows(long[] ids) throws LogException {
-    Map<Long, LogRow> rows = new HashMap<>();
+    return byId(ids, QueriedHistory::selectRows, Columns::row);
+  }
+
+  private static SelectWhereStep<?> selectRows() {
+    return select(
+            HISTORY.ID,
+            HISTORY.KEY,
+            HISTORY.CREATE_REVISION,
+            HISTORY.VERSION,
+            HISTORY.LEASE,
+            HISTORY_VALUE.VALUE)
+        .from(HISTORY)
+        .leftJoin(HISTORY_VALUE)
+        .on(HISTORY_VALUE.ID.eq(HISTORY.ID));
+  }
+
+  @Override
+  public List<@Nullable BareRow> bareRows(long[] ids) throws LogException {
+    return byId(ids, QueriedHistory::selectBareRows, Columns::bareRow);
+  }
+
+  private interface RowDecoder<R> {
+    R decode(ResultSet row) throws SQLException;
+  }
+
+  /**
+   * @param query creates a query whose first column is the row's id
+   */
+  private <R> List<@Nullable R> byId(
+      long[] ids, Supplier<SelectWhereStep<?>> query, RowDecoder<R> decoder) throws LogException {
+    Map<Long, R> rows = new HashMap<>();
     for (int from = 0; from < ids.length; from += ROWS_MAX) {
       long[] some = Arrays.copyOfRange(ids, from, Math.min(ids.length, from + ROWS_MAX));
       fetch(
-          select(
-                  HISTORY.ID,
-                  HISTORY.KEY,
-                  HISTORY.CREATE_REVISION,
-                  HISTORY.VERSION,
-                  HISTORY.LEASE,
-                  HISTORY_VALUE.VALUE)
-              .from(HISTORY)
-              .leftJoin(HISTORY_VALUE)
-              .on(HISTORY_VALUE.ID.eq(HISTORY.ID))
-              .where(HistoryWrites.in(HISTORY.ID, some)),
-          row -> rows.put(row.getLong(1), Columns.row(row)));
+          query.get().where(HistoryWrites.in(HISTORY.ID, some)),
+          row -> rows.put(row.getLong(1), decoder.decode(row)));
     }
-    List<@Nullable LogRow> found = new ArrayList<>();
+    List<@Nullable R> found = new ArrayList<>();
     LongStream.of(ids).forEach(id -> found.add(rows.get(id)));
     return found;
   }

@@ -17,12 +17,6 @@ import org.jspecify.annotations.Nullable;
  * the log to the history, so this order can't miss a row. Blocks on the database. Thread-safe.
  */
 final class HistoryRows {
-  /**
-   * The maximum number of rows per read, for rows that have moved from the log to the history. The
-   * limit is small because each value must be fetched to determine its size.
-   */
-  private static final int MOVED_MAX = 16;
-
   private final RevisionLog log;
   private final ValueCache values;
 
@@ -59,7 +53,10 @@ final class HistoryRows {
       }
     }
     fill(ids, found, log::bareRows);
-    fill(ids, found, this::readMoved);
+    History history = log.history();
+    if (history != null) {
+      fill(ids, found, history::bareRows);
+    }
     return Arrays.asList(found);
   }
 
@@ -71,18 +68,6 @@ final class HistoryRows {
         kv.getVersion(),
         kv.getLease(),
         kv.getValue().size());
-  }
-
-  /** Reads the few rows that have moved to the history since their IDs were found. */
-  private List<@Nullable BareRow> readMoved(long[] ids) throws LogException {
-    List<@Nullable BareRow> rows = new ArrayList<>(ids.length);
-    for (int from = 0; from < ids.length; from += MOVED_MAX) {
-      int to = Math.min(ids.length, from + MOVED_MAX);
-      for (@Nullable LogRow row : readFromHistory(Arrays.copyOfRange(ids, from, to))) {
-        rows.add(row == null ? null : BareRow.of(row));
-      }
-    }
-    return rows;
   }
 
   /** Reads rows with their values. The caller ensures that the values fit into memory. */
@@ -107,13 +92,11 @@ final class HistoryRows {
       }
     }
     fill(ids, found, log::rows);
-    fill(ids, found, this::readFromHistory);
-    return Arrays.asList(found);
-  }
-
-  private List<@Nullable LogRow> readFromHistory(long[] ids) throws LogException {
     History history = log.history();
-    return history == null ? Arrays.asList(new @Nullable LogRow[ids.length]) : history.rows(ids);
+    if (history != null) {
+      fill(ids, found, history::rows);
+    }
+    return Arrays.asList(found);
   }
 
   private static <R> void fill(long[] ids, @Nullable R[] found, Source<R> source)
