@@ -71,14 +71,15 @@ final class MysqlChanges {
   }
 
   /**
-   * Reads changes in the transaction of the {@link MysqlWriteLock}, or returns null if that needs
-   * more than one packet. Another connection could queue behind a defragmentation that is itself
+   * Acquires the write lock and reads changes in its transaction, or returns null if they don't fit
+   * into one small packet. Another connection could queue behind a defragmentation that is itself
    * waiting for the lock.
    */
-  @Nullable Changes underLock(Connection locked, Head known, int rowsMax)
+  @Nullable Changes underLock(MysqlWriteLock lock, Head known, int rowsMax)
       throws SQLException, LogException {
     long newest = Math.max(known.position(), lag.newest());
-    return MysqlSettings.isGalera(locked)
+    Connection locked = lock.acquire(known, limit.rows());
+    return locked == null
         ? null
         : inPacket(locked, MysqlReads.LOCK_TABLES + ";" + queries, known, newest, rowsMax);
   }
@@ -214,7 +215,7 @@ final class MysqlChanges {
     return packet.getResultSet();
   }
 
-  private static long nextCount(Statement packet) throws SQLException {
+  static long nextCount(Statement packet) throws SQLException {
     ResultSet result = nextResult(packet);
     result.next();
     return result.getLong(1);

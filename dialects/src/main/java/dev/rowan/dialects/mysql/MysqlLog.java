@@ -160,7 +160,7 @@ final class MysqlLog extends ServerLog {
   @Override
   public @Nullable Changes acquireWriteLockForRetry(Head known, int rowsMax) {
     try {
-      Changes few = reads.changes().underLock(writeLock.acquire(known), known, rowsMax);
+      Changes few = reads.changes().underLock(writeLock, known, rowsMax);
       return few == null ? changesSince(known, rowsMax) : few;
     } catch (SQLException | LogException e) {
       LOG.atDebug().addKeyValue("error", e.getMessage()).log("appending without the write lock");

@@ -2,6 +2,7 @@ package dev.rowan.dialects.mysql;
 
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RowId;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -28,6 +29,19 @@ final class MysqlWriteLock {
           + "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ;START TRANSACTION;"
           + "SELECT COUNT(*) FROM head WHERE position >= ? AND @@wait_timeout <= ? FOR UPDATE";
 
+  /** Measures the rows that follow a known head. It takes the snapshot, so it locks the tables. */
+  private static final String BACKLOG =
+      MysqlReads.LOCK_TABLES
+          + ";SELECT SUM(bytes) FROM (SELECT LENGTH(`key`) + COALESCE(LENGTH(value), 0) AS bytes"
+          + " FROM log WHERE id > ? ORDER BY id LIMIT ?) l";
+
+  /**
+   * The maximum size of the changes that are read through the lock's own connection. The server
+   * never considers that session idle while it is sending, so a download over a slow link would
+   * block the other instances until it has finished.
+   */
+  private static final long BACKLOG_BYTES_MAX = 256 << 10;
+
   /**
    * How long the lock remains usable. If the server terminated the session just before an append,
    * the append's outcome would be unknown.
@@ -43,22 +57,34 @@ final class MysqlWriteLock {
   }
 
   /**
-   * Acquires the lock, and returns its connection. The caller must call {@link #abandon} if this
-   * method fails.
+   * Acquires the lock. The caller must call {@link #abandon} if this method fails.
+   *
+   * @param rows the number of rows that the caller is going to read
+   * @return the lock's connection, or null if the changes must be read through another one, because
+   *     they are large or because Galera can abort a transaction in the middle of a packet
    */
-  Connection acquire(Head known) throws SQLException, LogException {
+  @Nullable Connection acquire(Head known, int rows) throws SQLException, LogException {
     Connection connection = connections.take("acquiring the write lock in");
     held = connection;
     MysqlDatabase.setIdleTimeout(connection, MysqlAppend.BATCH_IDLE_TIMEOUT);
     // This also tells the pool to restore autocommit mode.
     connection.setAutoCommit(false);
     requestedNanos = System.nanoTime();
-    try (PreparedStatement lock = connection.prepareStatement(LOCK)) {
+    boolean galera = MysqlSettings.isGalera(connection);
+    try (PreparedStatement lock =
+        connection.prepareStatement(galera ? LOCK : LOCK + ";" + BACKLOG)) {
       lock.setLong(1, known.position());
       lock.setLong(2, MysqlAppend.BATCH_IDLE_TIMEOUT.toSeconds());
+      if (galera) {
+        lock.execute();
+        return null;
+      }
+      lock.setLong(3, RowId.last(known.revision()));
+      lock.setInt(4, rows);
       lock.execute();
+      var _ = MysqlChanges.nextCount(lock);
+      return MysqlChanges.nextCount(lock) <= BACKLOG_BYTES_MAX ? connection : null;
     }
-    return connection;
   }
 
   /**

@@ -193,9 +193,7 @@ final class PostgresAppend {
       parameters.bind(insert);
       try (ResultSet result = commit(insert)) {
         result.next();
-        if (!result.getBoolean(3)) {
-          writeLock.noteBypassed();
-        }
+        writeLock.noteAppend(result.getBoolean(3));
         return result.getLong(1) == 1;
       }
     }

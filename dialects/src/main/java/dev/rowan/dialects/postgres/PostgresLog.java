@@ -154,6 +154,11 @@ final class PostgresLog extends ServerLog {
 
   @Override
   public @Nullable Changes acquireWriteLock(Head known, int rowsMax) {
+    return writeLock.isStuck() ? null : acquireWriteLockForRetry(known, rowsMax);
+  }
+
+  @Override
+  public @Nullable Changes acquireWriteLockForRetry(Head known, int rowsMax) {
     PostgresChanges.Found found = writeLock.acquire(known, rowsMax);
     if (found == null) {
       return null;

@@ -19,8 +19,18 @@ import org.slf4j.LoggerFactory;
 final class PostgresWriteLock {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresWriteLock.class);
 
-  /** The idle time after which the server terminates the session that holds the lock. */
+  /**
+   * The time after which the server terminates the session that holds the lock, if the session is
+   * idle or its client accepts no data.
+   */
   private static final Duration HELD_MAX = Duration.ofSeconds(2);
+
+  /**
+   * The number of consecutive appends that may bypass the lock after waiting for it. Beyond that,
+   * its holder has outlasted {@link #HELD_MAX}, so waiting would only delay every further append.
+   */
+  private static final long FUTILE_WAITS_MAX =
+      HELD_MAX.dividedBy(SharedLog.WRITE_LOCK_WAIT_MAX) + 1;
 
   private static final String TRY_LOCK = "pg_try_advisory_xact_lock_shared";
 
@@ -30,6 +40,8 @@ final class PostgresWriteLock {
   private @Nullable Connection held;
   private boolean bypassed;
   private boolean checkDenied;
+  private boolean waitFailed;
+  private int futileWaits;
 
   PostgresWriteLock(PostgresConnections connections, PostgresSchema schema) {
     this.connections = connections;
@@ -40,6 +52,7 @@ final class PostgresWriteLock {
             "SET TRANSACTION ISOLATION LEVEL READ COMMITTED",
             "SET LOCAL lock_timeout = " + SharedLog.WRITE_LOCK_WAIT_MAX.toMillis(),
             "SET LOCAL idle_in_transaction_session_timeout = " + HELD_MAX.toMillis(),
+            "SET LOCAL tcp_user_timeout = " + HELD_MAX.toMillis(),
             "SELECT pg_advisory_xact_lock(" + schema.writeLock() + ")",
             // Reset the lock timeout, so that the append itself runs with the usual one.
             "SET LOCAL lock_timeout TO DEFAULT");
@@ -54,7 +67,10 @@ final class PostgresWriteLock {
       Connection connection = connections.take("acquiring the write lock in");
       held = connection;
       connection.setAutoCommit(false);
-      return lockQuery.find(connection, schema, known, rowsMax);
+      PostgresChanges.Found found = lockQuery.find(connection, schema, known, rowsMax);
+      waitFailed = false;
+      futileWaits = 0;
+      return found;
     } catch (SQLException e) {
       return proceedWithoutLock(
           new LogException.Unavailable("acquiring the write lock: " + e.getMessage(), e));
@@ -65,6 +81,7 @@ final class PostgresWriteLock {
 
   private PostgresChanges.@Nullable Found proceedWithoutLock(LogException e) {
     LOG.atDebug().addKeyValue("error", e.getMessage()).log("appending without the write lock");
+    waitFailed = true;
     release();
     connections.failed(e);
     return null;
@@ -95,8 +112,23 @@ final class PostgresWriteLock {
     return true;
   }
 
-  void noteBypassed() {
-    bypassed = true;
+  /** Records the result of {@link #isFreeSql} in an append. */
+  void noteAppend(boolean wasFree) {
+    bypassed |= !wasFree;
+    if (wasFree) {
+      futileWaits = 0;
+    } else if (waitFailed) {
+      futileWaits++;
+    }
+    waitFailed = false;
+  }
+
+  /**
+   * Returns whether the lock's holder is stalled in a way that the server doesn't detect, such as
+   * in the middle of sending a statement. That lasts until an append finds the lock free.
+   */
+  boolean isStuck() {
+    return futileWaits >= FUTILE_WAITS_MAX;
   }
 
   /** Returns whether an append has bypassed the lock since the last call. */

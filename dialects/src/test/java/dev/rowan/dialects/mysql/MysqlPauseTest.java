@@ -7,35 +7,24 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Batches;
+import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.ScannedLog;
+import dev.rowan.dialects.SharedLog;
+import dev.rowan.dialects.server.DatabaseLink;
 import dev.rowan.harness.Suite;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Tests an instance that stalls in the middle of a multi-packet batch. */
+/** Tests an instance that holds locks while its link to the database is stalled or slow. */
 @Suite.Databases
 final class MysqlPauseTest {
-  private static final Logger LOG = LoggerFactory.getLogger(MysqlPauseTest.class);
-
   /**
    * The number of bytes after which the connection blocks. This offset falls within the batch's
    * second packet.
@@ -51,9 +40,10 @@ final class MysqlPauseTest {
   void locksOfStalledInstanceAreReleasedQuickly() throws Exception {
     String database = Server.newDatabase();
     try (RevisionLog log = Server.open(database);
-        BlockingProxy proxy = new BlockingProxy(Server.host());
+        DatabaseLink proxy = new DatabaseLink(Server.host());
         RevisionLog paused = Server.open(proxy.host(), database, Server.login());
         ExecutorService threads = Executors.newSingleThreadExecutor()) {
+      proxy.blockRequestsAfter(STOPS_AFTER);
       Batch large = largeBatch(new Batches(log.head()));
       Batches batches = new Batches(log.head());
       LogRow row = batches.put("a", "1");
@@ -75,6 +65,32 @@ final class MysqlPauseTest {
     }
   }
 
+  /** The download would take a quarter of a minute, and a blocked append fails after 4 s. */
+  @Test
+  void slowDownloadOfChangesDoesNotProlongWriteLock() throws Exception {
+    String database = Server.newDatabase();
+    try (ExecutorService threads = Executors.newSingleThreadExecutor();
+        RevisionLog log = Server.open(database);
+        DatabaseLink link = new DatabaseLink(Server.host());
+        SharedLog slow = Server.open(link.host(), database, Server.login())) {
+      Batches batches = new Batches(log.head());
+      Head known = batches.head();
+      for (int i = 0; i < 30; i++) {
+        log.append(batches.next(batches.put("large", "v".repeat(1_000_000))));
+      }
+      link.limitResponses(2_000_000);
+      var locking = threads.submit(() -> slow.acquireWriteLockForRetry(known, 100));
+      await().until(() -> link.responseBytes() > 1_000_000);
+
+      log.append(batches.next(batches.put("a", "1")));
+
+      assertThat(locking).isNotDone();
+      link.open();
+      assertThat(locking.get().rows()).isNotEmpty();
+      slow.releaseWriteLock();
+    }
+  }
+
   /**
    * Builds a batch that needs two packets, because Rowan budgets two bytes for each byte of data to
    * allow for escaping. The first packet is small, so that the server can run it and roll it back
@@ -86,79 +102,5 @@ final class MysqlPauseTest {
     return batches.next(
         batches.put("k0", "small"),
         batches.put(ByteString.copyFromUtf8("k1"), ByteString.copyFrom(large)));
-  }
-
-  /**
-   * A proxy that stalls after forwarding a given number of bytes, and resumes when {@link #open} is
-   * called.
-   */
-  private static final class BlockingProxy implements AutoCloseable {
-    private final String target;
-    private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-    private final List<Socket> sockets = new ArrayList<>();
-    private final AtomicLong left = new AtomicLong(STOPS_AFTER);
-    private final AtomicBoolean opened = new AtomicBoolean();
-
-    BlockingProxy(String target) throws IOException {
-      this.target = target;
-      Thread.ofVirtual().start(this::accept);
-    }
-
-    String host() {
-      return "127.0.0.1:" + listener.getLocalPort();
-    }
-
-    boolean isBlocked() {
-      return left.get() <= 0;
-    }
-
-    void open() {
-      opened.set(true);
-    }
-
-    private void accept() {
-      try {
-        while (!listener.isClosed()) {
-          Socket client = listener.accept();
-          int colon = target.lastIndexOf(':');
-          Socket server =
-              new Socket(target.substring(0, colon), Integer.parseInt(target.substring(colon + 1)));
-          synchronized (sockets) {
-            sockets.add(client);
-            sockets.add(server);
-          }
-          Thread.ofVirtual().start(() -> pass(client, server, true));
-          Thread.ofVirtual().start(() -> pass(server, client, false));
-        }
-      } catch (IOException e) {
-        LOG.debug("the valve is closed", e);
-      }
-    }
-
-    private void pass(Socket from, Socket to, boolean counted) {
-      byte[] buffer = new byte[64 << 10];
-      try (InputStream in = from.getInputStream();
-          OutputStream out = to.getOutputStream()) {
-        for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
-          if (counted && left.addAndGet(-n) <= 0 && !opened.get()) {
-            await().atMost(Duration.ofMinutes(1)).untilTrue(opened);
-          }
-          out.write(buffer, 0, n);
-        }
-      } catch (IOException e) {
-        LOG.trace("a connection ended", e);
-      }
-    }
-
-    @Override
-    public void close() throws IOException {
-      opened.set(true);
-      listener.close();
-      synchronized (sockets) {
-        for (Socket socket : sockets) {
-          socket.close();
-        }
-      }
-    }
   }
 }

@@ -13,12 +13,14 @@ import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.SharedLog;
+import dev.rowan.dialects.server.DatabaseLink;
 import dev.rowan.dialects.server.ServerDatabase;
 import dev.rowan.dialects.server.ServerLogContract;
 import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.harness.Suite;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -255,6 +257,46 @@ final class PostgresLogTest extends ServerLogContract {
       assertThat(take(log)).isNotNull();
       log.releaseWriteLock();
     }
+  }
+
+  /** The session isn't idle, because the server is waiting to send the rest of the changes. */
+  @Test
+  void instanceThatStopsReceivingLosesWriteLock() throws Exception {
+    Head known = batches.head();
+    for (int i = 0; i < 15; i++) {
+      log.append(batches.next(batches.put("large", "v".repeat(1_000_000))));
+    }
+    try (ExecutorService threads = Executors.newSingleThreadExecutor();
+        DatabaseLink link = new DatabaseLink(Server.host());
+        SharedLog lost = Server.open(link.host(), database, login)) {
+      link.blockResponsesAfter(1_000_000);
+      var locking = threads.submit(() -> lost.acquireWriteLock(known, 100));
+      await().until(link::isBlocked);
+
+      await().until(() -> take(log) != null);
+
+      log.releaseWriteLock();
+      link.open();
+      assertThat(locking.get()).isNull();
+    }
+  }
+
+  @Test
+  void appendsStopWaitingForStuckWriteLockUntilItIsFree() throws Exception {
+    try (Connection stuck = Server.connect(database);
+        Statement statement = stuck.createStatement()) {
+      statement.execute("SELECT pg_advisory_lock(" + PostgresSchemaTest.WRITE_LOCK + ")");
+      for (int i = 0; i < 5; i++) {
+        assertThat(take(log)).isNull();
+        log.append(batches.next(batches.put("a", "1")));
+      }
+      statement.execute("SELECT pg_advisory_unlock_all()");
+    }
+
+    assertThat(take(log)).as("the lock isn't requested").isNull();
+    log.append(batches.next(batches.put("a", "2")));
+    assertThat(take(log)).isNotNull();
+    log.releaseWriteLock();
   }
 
   private @Nullable Changes take(SharedLog instance) {

@@ -16,6 +16,9 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that Rowan finds its tables regardless of a connection's search path. */
 final class PostgresSchemaTest {
+  /** The ID of the default schema's advisory lock. */
+  static final long WRITE_LOCK = 0x526f77616e547572L;
+
   private static final Duration SOON = Duration.ofMillis(100);
 
   private final String database = Server.newDatabase();
@@ -156,7 +159,7 @@ final class PostgresSchemaTest {
     try (SharedLog log = open();
         Connection older = Server.connect(database)) {
       older.setAutoCommit(false);
-      older.createStatement().execute("SELECT pg_advisory_xact_lock(" + 0x526f77616e547572L + ")");
+      older.createStatement().execute("SELECT pg_advisory_xact_lock(" + WRITE_LOCK + ")");
 
       assertThat(log.acquireWriteLock(log.head(), 100)).isNull();
     }
