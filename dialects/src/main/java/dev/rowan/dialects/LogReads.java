@@ -4,6 +4,7 @@ import dev.rowan.dialects.CommitLog.Changes;
 import dev.rowan.dialects.CommitLog.LoadVisitor;
 import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
+import dev.rowan.support.Memory;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -24,9 +25,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Long results are paginated by id instead of using a cursor, which is equivalent within a
  * snapshot. A cursor needs a named statement, which a connection pooler in transaction mode doesn't
- * support. MySQL's driver would also read the whole result into memory.
+ * support.
  */
 public record LogReads(Connection connection, Sql sql) {
+  /**
+   * The size limit for the keys of one page on PostgreSQL, whose driver buffers a whole result. The
+   * other drivers stream it.
+   */
+  private static final long KEY_BYTES_MAX = Memory.chunkBytes(8 << 20);
+
+  /** The number of keys that MySQL's driver buffers at a time. */
+  private static final int FETCHED_KEYS = 32;
+
   /** Runs before each row, and may abort the read by throwing. */
   public interface Check {
     void run() throws LogException;
@@ -42,28 +52,32 @@ public record LogReads(Connection connection, Sql sql) {
       throws SQLException, LogException {
     liveMeta(visitor::meta);
     ContinuityCheck continuity = new ContinuityCheck(Math.max(1, prunedRevision));
-    pages(
-        RenderedStatement.KEYS_AFTER,
-        RenderedStatement.LOAD_ROWS,
-        -1,
-        row -> {
-          check.run();
-          long id = row.getLong(1);
-          continuity.next(id);
-          visitor.row(
-              id, row.getBytes(2), row.getLong(3), row.getLong(4), row.getLong(5), row.getInt(6));
-          return true;
-        });
+    try (PreparedStatement select = sql.prepare(connection, RenderedStatement.KEYS_AFTER)) {
+      switch (sql.dialect()) {
+        case POSTGRES -> select.setLong(2, KEY_BYTES_MAX);
+        case MYSQL -> select.setFetchSize(FETCHED_KEYS);
+        case SQLITE -> {}
+      }
+      pages(
+          select,
+          -1,
+          row -> {
+            check.run();
+            long id = row.getLong(1);
+            continuity.next(id);
+            visitor.row(
+                id, row.getBytes(2), row.getLong(3), row.getLong(4), row.getLong(5), row.getInt(6));
+            return true;
+          });
+    }
     continuity.end(head.revision());
   }
 
   /** Fills a page with the changes made since the caller's last known head. */
   public Changes changes(Head known, ChangesPage page) throws SQLException, LogException {
-    pages(
-        RenderedStatement.ROWS_AFTER,
-        RenderedStatement.VALUE_ROWS,
-        RowId.last(known.revision()),
-        row -> page.add(Columns.row(row)));
+    try (PreparedStatement select = sql.prepare(connection, RenderedStatement.ROWS_AFTER)) {
+      pages(select, RowId.last(known.revision()), row -> page.add(Columns.row(row)));
+    }
     return page.full() ? page.endEarly() : page.end(metaAfter(known));
   }
 
@@ -111,20 +125,22 @@ public record LogReads(Connection connection, Sql sql) {
   }
 
   /**
-   * Reads all rows after an id by repeating a query that returns {@code pageRows} rows at a time.
+   * Reads all rows after an id, by repeating a query whose first parameter is that id until it
+   * returns no row.
    */
-  private void pages(RenderedStatement query, int pageRows, long after, RowReader reader)
+  private static void pages(PreparedStatement select, long after, RowReader reader)
       throws SQLException, LogException {
-    try (PreparedStatement select = sql.prepare(connection, query)) {
-      long last = after;
-      for (int taken = pageRows; taken == pageRows; ) {
-        taken = 0;
-        select.setLong(1, last);
-        try (ResultSet result = select.executeQuery()) {
-          while (result.next() && reader.take(result)) {
-            taken++;
-            last = result.getLong(1);
+    long last = after;
+    for (boolean more = true; more; ) {
+      more = false;
+      select.setLong(1, last);
+      try (ResultSet result = select.executeQuery()) {
+        while (result.next()) {
+          if (!reader.take(result)) {
+            return;
           }
+          more = true;
+          last = result.getLong(1);
         }
       }
     }

@@ -14,6 +14,7 @@ public enum RenderedStatement {
   META_AFTER,
   /**
    * Selects up to {@link #LOAD_ROWS} rows after a given ID, with each value replaced by its length.
+   * On PostgreSQL, a second parameter limits the total size of all keys but the last.
    */
   KEYS_AFTER,
   /** Selects up to {@link #VALUE_ROWS} rows after an ID. */

@@ -82,7 +82,7 @@ public final class Sql {
     }
   }
 
-  Dialect dialect() {
+  public Dialect dialect() {
     return dialect;
   }
 

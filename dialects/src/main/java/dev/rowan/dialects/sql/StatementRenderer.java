@@ -15,8 +15,10 @@ import static org.jooq.impl.DSL.insertInto;
 import static org.jooq.impl.DSL.localDateTimeAdd;
 import static org.jooq.impl.DSL.localDateTimeSub;
 import static org.jooq.impl.DSL.max;
+import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectCount;
+import static org.jooq.impl.DSL.sum;
 import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.val;
 
@@ -108,11 +110,7 @@ public final class StatementRenderer {
                   dialect == Sql.Dialect.POSTGRES ? META.BUCKET.collate("C") : META.BUCKET,
                   META.ID);
       case META_AFTER -> meta().where(META.POSITION.gt(number()));
-      case KEYS_AFTER ->
-          rows(Queries.bytesOrZero(LOG.VALUE))
-              .where(LOG.ID.gt(number()))
-              .orderBy(LOG.ID)
-              .limit(inline(RenderedStatement.LOAD_ROWS));
+      case KEYS_AFTER -> keysAfter();
       case ROWS_AFTER ->
           rows(LOG.VALUE)
               .where(LOG.ID.gt(number()))
@@ -260,6 +258,33 @@ public final class StatementRenderer {
   }
 
   /** Returns a placeholder for a numeric parameter. */
+  private Query keysAfter() {
+    Select<?> page =
+        rows(Queries.bytesOrZero(LOG.VALUE).as("value_bytes"))
+            .where(LOG.ID.gt(number()))
+            .orderBy(LOG.ID)
+            .limit(inline(RenderedStatement.LOAD_ROWS));
+    if (dialect != Sql.Dialect.POSTGRES) {
+      return page;
+    }
+    Table<?> rows = page.asTable("page");
+    Field<Long> id = field(name("id"), Long.class);
+    var keyBytes = Queries.bytes(field(name("key"), byte[].class));
+    Field<Long> earlier =
+        sum(keyBytes)
+            .over()
+            .orderBy(id)
+            .rowsUnboundedPreceding()
+            .minus(keyBytes)
+            .coerce(Long.class);
+    Table<?> summed =
+        select(rows.fields()).select(earlier.as("earlier")).from(rows).asTable("page");
+    return select(rows.fields())
+        .from(summed)
+        .where(field(name("earlier"), Long.class).le(number()))
+        .orderBy(id);
+  }
+
   private static Param<Long> number() {
     return val(1L);
   }
