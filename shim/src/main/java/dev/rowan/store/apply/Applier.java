@@ -69,7 +69,7 @@ public final class Applier {
   private final Identity identity;
   private final Renewals renewals;
   private final @Nullable FairQuota quota;
-  private final long changesThatFit;
+  private final ChangeLimit changeLimit;
   private final List<Consumer<Metrics>> metricUpdates = new ArrayList<>();
   private LeaseExpiries expiries = LeaseExpiries.NONE;
 
@@ -90,19 +90,18 @@ public final class Applier {
    * Creates an applier for one batch.
    *
    * @param quota null unless the quota policy is fair
-   * @param changesThatFit the number of keys that one commit can change in the free memory
    */
   public Applier(
       PendingBatch pending,
       Identity identity,
       Renewals renewals,
       @Nullable FairQuota quota,
-      long changesThatFit) {
-    this.changesThatFit = changesThatFit;
+      ChangeLimit changeLimit) {
+    this.changeLimit = changeLimit;
     this.quota = quota;
     this.pending = pending;
     this.leases = pending.leases();
-    this.txns = new TxnApplier(pending, identity, quota, changesThatFit);
+    this.txns = new TxnApplier(pending, identity, quota, changeLimit);
     this.mirror = new MirrorApplier(pending);
     this.meta = pending.metaState();
     this.access = new CommandAccess(pending.auth(), pending.leases());
@@ -310,10 +309,10 @@ public final class Applier {
    * and at least one. The next check for expired leases finds the rest.
    */
   private List<Lease> withinChangeLimit(List<Lease> ended) {
-    long keys = 0;
+    ChangeLimit.Keys keys = ChangeLimit.Keys.NONE;
     for (int i = 0; i < ended.size(); i++) {
-      keys += ended.get(i).keys().size();
-      if (i > 0 && keys > changesThatFit) {
+      keys = keys.plus(ended.get(i).keys().size(), ended.get(i).keyBytes());
+      if (i > 0 && keys.count() > changeLimit.fitting(keys)) {
         return ended.subList(0, i);
       }
     }

@@ -18,7 +18,7 @@ import dev.rowan.proto.etcdserverpb.ResponseOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.proto.mvccpb.KeyValue;
-import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.store.apply.ChangeLimit.Keys;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.lease.Lessor.Lease;
@@ -26,6 +26,7 @@ import dev.rowan.store.quota.FairQuota;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,14 +37,11 @@ public final class TxnApplier {
   private final PendingBatch pending;
   private final Identity identity;
   private final @Nullable FairQuota quota;
-
-  /** The number of keys that one request may change. */
-  private final long changesMax;
+  private final ChangeLimit changeLimit;
 
   TxnApplier(
-      PendingBatch pending, Identity identity, @Nullable FairQuota quota, long changesThatFit) {
-    // Like etcd, the alarm policy attempts a request regardless of the free memory.
-    this.changesMax = quota == null ? MemoryBudget.CHANGES_MAX : changesThatFit;
+      PendingBatch pending, Identity identity, @Nullable FairQuota quota, ChangeLimit changeLimit) {
+    this.changeLimit = changeLimit;
     this.quota = quota;
     this.pending = pending;
     this.identity = identity;
@@ -97,7 +95,7 @@ public final class TxnApplier {
 
   DeleteRangeResponse deleteRange(DeleteRangeRequest request) throws LogException {
     pending.begin();
-    checkChangeCount(deletionCount(request));
+    checkChangeCount(withDeletion(Keys.NONE, request));
     DeleteRangeResponse.Builder response = apply(request);
     return response.setHeader(identity.header(pending.end())).build();
   }
@@ -106,7 +104,8 @@ public final class TxnApplier {
     pending.begin();
     BitSet branches = Compares.decide(request, pending);
     Path path = new Path(branches);
-    checkChangeCount(path.check(request));
+    path.check(request);
+    checkChangeCount(path.changes);
     admit(path.puts);
     TxnResponse.Builder response = new Path(branches).apply(request);
     return response.setHeader(identity.header(pending.end())).build();
@@ -118,8 +117,10 @@ public final class TxnApplier {
     }
   }
 
-  private void checkChangeCount(long changes) {
-    if (changes > changesMax) {
+  private void checkChangeCount(Keys changes) {
+    // Like etcd, the alarm policy attempts a request regardless of the free memory.
+    long changesMax = quota == null ? changeLimit.max(changes) : changeLimit.fitting(changes);
+    if (changes.count() > changesMax) {
       String remedy =
           "the server has enough free memory to change %d keys in one revision. Delete the keys in parts, or attach fewer to a lease"
               .formatted(changesMax);
@@ -135,6 +136,9 @@ public final class TxnApplier {
     /** The puts that have passed {@link #check}. */
     private final List<PutRequest> puts = new ArrayList<>();
 
+    /** An upper bound on the changes of the operations that have passed {@link #check}. */
+    private Keys changes = Keys.NONE;
+
     private int nextBranch;
 
     Path(BitSet branches) {
@@ -145,9 +149,8 @@ public final class TxnApplier {
       return branches.get(nextBranch++) ? txn.getSuccessList() : txn.getFailureList();
     }
 
-    /** Checks every operation (KV-56), and returns an upper bound on the number of changes. */
-    long check(TxnRequest txn) throws LogException {
-      long changes = 0;
+    /** Checks every operation (KV-56). */
+    void check(TxnRequest txn) throws LogException {
       for (RequestOp op : enter(txn)) {
         switch (op.getRequestCase()) {
           case REQUEST_RANGE -> checkRevision(op.getRequestRange(), pending);
@@ -155,14 +158,13 @@ public final class TxnApplier {
             checkLease(op.getRequestPut());
             checkKeyExistsIfIgnored(op.getRequestPut());
             puts.add(op.getRequestPut());
-            changes++;
+            changes = changes.plus(1, op.getRequestPut().getKey().size());
           }
-          case REQUEST_DELETE_RANGE -> changes += deletionCount(op.getRequestDeleteRange());
-          case REQUEST_TXN -> changes += check(op.getRequestTxn());
+          case REQUEST_DELETE_RANGE -> changes = withDeletion(changes, op.getRequestDeleteRange());
+          case REQUEST_TXN -> check(op.getRequestTxn());
           case REQUEST_NOT_SET -> throw EtcdError.KEY_NOT_FOUND.exception();
         }
       }
-      return changes;
     }
 
     TxnResponse.Builder apply(TxnRequest txn) throws LogException {
@@ -249,7 +251,8 @@ public final class TxnApplier {
     // When a lease expires, all of its keys are deleted in one revision. An expiry can't be
     // rejected, so enforce the limit on changes per revision now.
     if (!lease.keys().contains(request.getKey())) {
-      checkChangeCount(lease.keys().size() + 1L);
+      checkChangeCount(
+          new Keys(lease.keys().size(), lease.keyBytes()).plus(1, request.getKey().size()));
     }
   }
 
@@ -260,9 +263,23 @@ public final class TxnApplier {
     }
   }
 
-  private long deletionCount(DeleteRangeRequest request) {
+  /** Adds the keys that a deletion would change. */
+  private Keys withDeletion(Keys changes, DeleteRangeRequest request) {
     KeyRange range = KeyRange.of(request.getKey(), request.getRangeEnd());
-    return range.empty() ? 0 : pending.view().count(range.from(), range.to());
+    if (range.empty()) {
+      return changes;
+    }
+    LongSummaryStatistics lengths = new LongSummaryStatistics();
+    pending
+        .view()
+        .forEachLive(
+            range.from(),
+            range.to(),
+            (entry, _) -> {
+              lengths.accept(entry.key().length);
+              return true;
+            });
+    return changes.plus(lengths.getCount(), lengths.getSum());
   }
 
   private PutResponse.Builder apply(PutRequest request) throws LogException {

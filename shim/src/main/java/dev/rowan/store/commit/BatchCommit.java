@@ -11,6 +11,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.store.apply.Applier;
+import dev.rowan.store.apply.ChangeLimit;
 import dev.rowan.store.apply.MirrorApplier;
 import dev.rowan.store.apply.PendingBatch;
 import dev.rowan.store.apply.ResponseRows;
@@ -276,8 +277,8 @@ final class BatchCommit {
     grace.extendLeases();
     grace.enterTerm(identity.term());
     try (PendingBatch pending = state.newBatch()) {
-      long changesThatFit = memory.changesThatFit(state.index().view().bytes().heap());
-      Applier applier = new Applier(pending, identity, renewals(), quota, changesThatFit);
+      var limit = new ChangeLimit(memory, state.index().view().bytes().heap());
+      Applier applier = new Applier(pending, identity, renewals(), quota, limit);
       List<Runnable> responses = apply(one ? batch.subList(0, 1) : batch, applier, pending);
       if (responses == null) {
         return;

@@ -41,12 +41,24 @@ public record MemoryBudget(
 
   /**
    * The additional heap that is reserved for each of these features: quorum membership, continuous
-   * backup and history.
+   * backup, history, and a database server, whose driver copies each batch.
    */
   private static final long FEATURE_BYTES = 6L << 20;
 
-  /** The heap that one change needs until its revision has been committed and published. */
+  /**
+   * The heap that a change of a short key needs until its revision has been committed and
+   * published.
+   */
   private static final long CHANGE_BYTES = 700;
+
+  /** The length of the longest key that {@link #CHANGE_BYTES} covers. */
+  private static final long SHORT_KEY_BYTES = 24;
+
+  /**
+   * The number of copies of a changed key that can exist at once: in the index, in its lease, in
+   * the batch, and in the growing buffers of a database driver.
+   */
+  private static final long KEY_COPIES = 8;
 
   /** The size of the key index that {@link #RESERVED_BYTES} includes. */
   private static final long SMALL_INDEX_BYTES = 2L << 20;
@@ -60,15 +72,9 @@ public record MemoryBudget(
   /** Twice the number of keys that kube-apiserver attaches to one lease. */
   private static final int CHANGES_ALWAYS_ALLOWED = 2_000;
 
-  /**
-   * The maximum number of keys that one request may change. It is normally the number of
-   * sub-revisions that a row id can encode, but the small memory profile may lack the heap for that
-   * many.
-   */
-  public static final long CHANGES_MAX =
-      Memory.isSmallProfile()
-          ? Math.clamp((Memory.HEAP_BYTES - RESERVED_BYTES) / CHANGE_BYTES, 10_000, RowId.SUB_MAX)
-          : RowId.SUB_MAX;
+  /** The heap that the small memory profile can spare for the changes of one request. */
+  private static final long SMALL_CHANGES_BYTES =
+      Math.max(10_000 * CHANGE_BYTES, Memory.HEAP_BYTES - RESERVED_BYTES);
 
   /**
    * Returns the budget for a store that has the JVM's heap to itself. Responses get at most half of
@@ -82,8 +88,8 @@ public record MemoryBudget(
   /**
    * Like {@link #ofHeap()}, for a server with features that need heap of their own.
    *
-   * @param features how many of these features are enabled: quorum membership, continuous backup
-   *     and history
+   * @param features how many of these features are enabled: quorum membership, continuous backup,
+   *     history and a database server
    */
   public static MemoryBudget ofHeap(int features) {
     long heap = Runtime.getRuntime().maxMemory();
@@ -117,10 +123,31 @@ public record MemoryBudget(
     return shared - usedBytes;
   }
 
-  /** Returns the number of keys that one commit can change in the heap that the index leaves. */
-  public long changesThatFit(long indexUsedBytes) {
-    return Math.clamp(
-        (indexBytes - indexUsedBytes) / CHANGE_BYTES, CHANGES_ALWAYS_ALLOWED, CHANGES_MAX);
+  /**
+   * Returns the maximum number of keys that one request may change. It is normally the number of
+   * sub-revisions that a row id can encode, but the small memory profile may lack the heap for that
+   * many.
+   *
+   * @param keyBytes the average length of the keys
+   */
+  public static long changesMax(long keyBytes) {
+    return Memory.isSmallProfile()
+        ? Math.clamp(SMALL_CHANGES_BYTES / changeBytes(keyBytes), 1, RowId.SUB_MAX)
+        : RowId.SUB_MAX;
+  }
+
+  /**
+   * Returns the number of keys that one commit can change in the heap that the index leaves.
+   *
+   * @param keyBytes the average length of the keys
+   */
+  public long changesThatFit(long indexUsedBytes, long keyBytes) {
+    long fitting = (indexBytes - indexUsedBytes) / changeBytes(keyBytes);
+    return Math.min(Math.max(fitting, CHANGES_ALWAYS_ALLOWED), changesMax(keyBytes));
+  }
+
+  private static long changeBytes(long keyBytes) {
+    return CHANGE_BYTES + KEY_COPIES * Math.max(0, keyBytes - SHORT_KEY_BYTES);
   }
 
   /**

@@ -57,6 +57,7 @@ public final class Lessor {
     private final long id;
     private final long ttlSeconds;
     private final Set<ByteString> keys = new HashSet<>();
+    private long keyBytes;
     private long expiryNanos;
 
     private Lease(long id, long ttlSeconds) {
@@ -74,6 +75,23 @@ public final class Lessor {
 
     public Collection<ByteString> keys() {
       return keys;
+    }
+
+    /** Returns the total length of the attached keys. */
+    public long keyBytes() {
+      return keyBytes;
+    }
+
+    private boolean add(ByteString key) {
+      boolean added = keys.add(key);
+      keyBytes += added ? key.size() : 0;
+      return added;
+    }
+
+    private boolean remove(ByteString key) {
+      boolean removed = keys.remove(key);
+      keyBytes -= removed ? key.size() : 0;
+      return removed;
     }
   }
 
@@ -138,15 +156,15 @@ public final class Lessor {
    */
   public void attach(long leaseId, ByteString key) {
     Lease lease = leases.get(leaseId);
-    if (lease != null && lease.keys.add(key)) {
-      undo.push(() -> lease.keys.remove(key));
+    if (lease != null && lease.add(key)) {
+      undo.push(() -> lease.remove(key));
     }
   }
 
   public void detach(long leaseId, ByteString key) {
     Lease lease = leases.get(leaseId);
-    if (lease != null && lease.keys.remove(key)) {
-      undo.push(() -> lease.keys.add(key));
+    if (lease != null && lease.remove(key)) {
+      undo.push(() -> lease.add(key));
     }
   }
 

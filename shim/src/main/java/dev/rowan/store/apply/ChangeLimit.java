@@ -1,0 +1,34 @@
+package dev.rowan.store.apply;
+
+import dev.rowan.store.host.MemoryBudget;
+
+/**
+ * The number of keys that one commit can change without exhausting the heap, which depends on their
+ * length.
+ *
+ * @param indexUsedBytes the heap that the key index used before the commit
+ */
+public record ChangeLimit(MemoryBudget memory, long indexUsedBytes) {
+  /** A number of changed keys, and their total length in bytes. */
+  record Keys(long count, long bytes) {
+    static final Keys NONE = new Keys(0, 0);
+
+    Keys plus(long moreKeys, long moreBytes) {
+      return new Keys(count + moreKeys, bytes + moreBytes);
+    }
+
+    private long averageBytes() {
+      return bytes / Math.max(1, count);
+    }
+  }
+
+  /** Returns how many keys of this length can be changed in the memory that is free. */
+  long fitting(Keys keys) {
+    return memory.changesThatFit(indexUsedBytes, keys.averageBytes());
+  }
+
+  /** Returns how many keys of this length can be changed at most, however much memory is free. */
+  long max(Keys keys) {
+    return MemoryBudget.changesMax(keys.averageBytes());
+  }
+}
