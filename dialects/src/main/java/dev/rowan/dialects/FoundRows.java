@@ -15,6 +15,7 @@ public final class FoundRows {
   private final @Nullable LogRow[] found;
   private final long bytesMax;
   private long bytes;
+  private boolean tooLarge;
 
   public FoundRows(long[] ids, long bytesMax) {
     this.positions = new Positions(ids);
@@ -25,14 +26,25 @@ public final class FoundRows {
   /** Adds the rows of a query result, stopping when their total size exceeds the limit. */
   public void addAll(ResultSet result) throws SQLException {
     while (!tooLarge() && result.next()) {
-      LogRow row = Columns.row(result);
-      bytes += row.value().size();
-      positions.put(row, found);
+      add(result);
     }
   }
 
+  /** Adds the current row of a query result. */
+  public void add(ResultSet result) throws SQLException {
+    LogRow row = Columns.row(result);
+    bytes += row.value().size();
+    tooLarge |= bytes > bytesMax;
+    positions.put(row, found);
+  }
+
+  /** Records that the database has omitted a value because it exceeds the limit. */
+  public void markTooLarge() {
+    tooLarge = true;
+  }
+
   public boolean tooLarge() {
-    return bytes > bytesMax;
+    return tooLarge;
   }
 
   /** Returns the total size of the values that have been added. */

@@ -218,7 +218,8 @@ public final class Server implements AutoCloseable {
         Stream.of(config.quorum(), config.backup(), config.store().history())
             .filter(Objects::nonNull)
             .count();
-    return MemoryBudget.ofHeap((int) features);
+    int drivers = config.endpoint() instanceof Endpoint.Server ? 1 : 0;
+    return MemoryBudget.ofHeap((int) features + drivers);
   }
 
   private Mode mode(ServerConfig config, @Nullable QuorumConfig quorum) {

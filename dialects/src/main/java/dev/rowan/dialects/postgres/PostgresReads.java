@@ -27,15 +27,16 @@ final class PostgresReads extends ServerReads {
       "SELECT id, key, create_revision, version, lease, value FROM {log} WHERE id = ANY (?)";
 
   /**
-   * Selects rows until their total size exceeds a limit, including the row that exceeds it. The
-   * limit is needed because the driver buffers the entire result in memory. The server can
-   * determine a value's length without reading the value.
+   * Selects rows until the total size of their values exceeds a limit. The row that exceeds it has
+   * no value, and is recognized by its total. The limit is needed because the driver buffers the
+   * entire result in memory. The server can determine a value's length without reading the value.
    */
   private static final String ROWS_UP_TO_BYTES =
-      "SELECT * FROM (SELECT *, sum(octet_length(value)) OVER"
-          + " (ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS earlier FROM ("
+      "SELECT id, key, create_revision, version, lease, CASE WHEN total <= ? THEN value END, total"
+          + " FROM (SELECT *, sum(coalesce(octet_length(value), 0))"
+          + " OVER (ROWS UNBOUNDED PRECEDING) AS total FROM ("
           + ROWS
-          + ") found) counted WHERE coalesce(earlier, 0) <= ?";
+          + ") found) counted WHERE total - coalesce(octet_length(value), 0) <= ?";
 
   /** The last statement is the first query, so it takes the snapshot. */
   private static final String BEGIN_SNAPSHOT =
@@ -128,12 +129,19 @@ final class PostgresReads extends ServerReads {
     FoundRows found = new FoundRows(ids, bytesMax);
     boolean limited = bytesMax < Long.MAX_VALUE;
     try (PreparedStatement select = prepare(connection, limited ? ROWS_UP_TO_BYTES : ROWS)) {
-      select.setObject(1, ids);
+      select.setObject(limited ? 2 : 1, ids);
       if (limited) {
-        select.setLong(2, bytesMax);
+        select.setLong(1, bytesMax);
+        select.setLong(3, bytesMax);
       }
       try (ResultSet result = select.executeQuery()) {
-        found.addAll(result);
+        while (result.next()) {
+          if (limited && result.getLong(7) > bytesMax) {
+            found.markTooLarge();
+          } else {
+            found.add(result);
+          }
+        }
       }
     }
     return found;

@@ -41,10 +41,13 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the launcher's choice of settings under a kernel-enforced memory limit. */
 @Suite.Packages
@@ -255,7 +258,17 @@ final class SmallMachineIT {
 
   @Test
   void leaseAcceptsOnlyAsManyKeysAsItsRevocationCanDelete() {
-    try (Server server = start();
+    assertFullLeaseCanBeRevoked(0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {24, 150, 2_000})
+  void leaseOnPostgresAcceptsFewerLongKeys(int keyBytes) {
+    assertFullLeaseCanBeRevoked(keyBytes, "--endpoint=" + PostgresServer.shared().newDatabase());
+  }
+
+  private void assertFullLeaseCanBeRevoked(int keyBytes, String... flags) {
+    try (Server server = start(flags);
         Client client = server.client()) {
       long lease =
           client.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(3600).build()).getID();
@@ -263,10 +276,9 @@ final class SmallMachineIT {
       assertThatThrownBy(() ->
               IntStream.range(0, 800)
                   .forEach(batch -> {
-                    TxnRequest.Builder puts = hundredPuts(batch, ByteString.EMPTY).toBuilder();
-                    puts.getSuccessBuilderList()
-                        .forEach(op -> op.getRequestPutBuilder().setLease(lease));
-                    var _ = client.kv().txn(puts.build());
+                    TxnRequest puts = hundredPuts(batch, ByteString.EMPTY);
+                    var _ =
+                        client.kv().txn(withPuts(puts, put -> pad(put.setLease(lease), keyBytes)));
                   }))
           .hasMessageContaining("too many operations");
 
@@ -324,6 +336,83 @@ final class SmallMachineIT {
       assertThat(client.kv().range(LIST).getKvsList())
           .hasSize(1_000)
           .allMatch(kv -> kv.getVersion() == transactions / 10);
+    }
+  }
+
+  @Test
+  void storeOnPostgresWhoseOldKeysExceedHeapCanBeRestarted() {
+    assertRestartsWithLongKeys(PostgresServer.shared().newDatabase());
+  }
+
+  @Test
+  void storeOnMariaDbWhoseOldKeysExceedHeapCanBeRestarted() {
+    assertRestartsWithLongKeys(MariaDbServer.shared().newDatabase());
+  }
+
+  /** The index has each key only once, but every row of the log repeats it. */
+  private void assertRestartsWithLongKeys(String endpoint) {
+    TxnRequest puts = withPuts(hundredPuts(0, ByteString.EMPTY), put -> pad(put, 3_000));
+    try (Server server = start("--endpoint=" + endpoint);
+        Client client = server.client()) {
+      IntStream.range(0, 120).forEach(_ -> client.kv().txn(puts));
+    }
+
+    try (Server server = start("--endpoint=" + endpoint);
+        Client client = server.client()) {
+      assertThat(client.kv().range(LIST).getKvsList())
+          .hasSize(100)
+          .allMatch(kv -> kv.getVersion() == 120);
+    }
+  }
+
+  @Test
+  void concurrentPagesOfLargeValuesOnPostgresAreServedOrRejected() {
+    try (Server server = start("--endpoint=" + PostgresServer.shared().newDatabase());
+        Client client = server.client()) {
+      String value = "v".repeat(1_500_000);
+      IntStream.range(0, 20)
+          .forEach(i -> client.kv().put(Requests.put("/small/" + i, value).build()));
+      RangeRequest page = LIST.toBuilder().setLimit(3).build();
+
+      for (int round = 0; round < 10; round++) {
+        var kv = KVGrpc.newFutureStub(client.channel()).withDeadlineAfter(Client.CALL_TIMEOUT);
+        for (var response : Stream.generate(() -> kv.range(page)).limit(4).toList()) {
+          Throwable failure = catchThrowable(response::get);
+          assertThat(failure == null ? "" : failure.getMessage())
+              .matches("|.*etcdserver: too many requests");
+        }
+      }
+
+      assertThat(client.kv().range(page).getKvsCount()).isEqualTo(3);
+    }
+  }
+
+  @Test
+  void watchersOnPostgresCatchUpOnLargeValuesWhileTheyAreWritten() {
+    try (Server server = start("--endpoint=" + PostgresServer.shared().newDatabase());
+        Client client = server.client();
+        WatchSession first = client.watch();
+        WatchSession second = client.watch();
+        WatchSession third = client.watch()) {
+      IntStream.range(0, 200)
+          .forEach(batch -> client.kv().txn(hundredPuts(batch, ByteString.EMPTY)));
+      List<WatchSession> watches = List.of(first, second, third);
+      for (WatchSession watch : watches) {
+        watch.create(Requests.watch("/large/", "/large0").setPrevKv(true));
+        assertThat(watch.response().getCreated()).isTrue();
+      }
+
+      String value = "v".repeat(1_500_000);
+      IntStream.range(0, 30)
+          .forEach(i -> client.kv().put(Requests.put("/large/" + i % 5, value).build()));
+
+      for (WatchSession watch : watches) {
+        for (int events = 0; events < 30; ) {
+          WatchResponse response = watch.response();
+          assertThat(response.getCanceled()).isFalse();
+          events += response.getEventsCount();
+        }
+      }
     }
   }
 
@@ -394,6 +483,17 @@ final class SmallMachineIT {
       assertThat(server.process().log())
           .doesNotContain("\"level\":\"error\"", "lacks the last changes");
     }
+  }
+
+  private static TxnRequest withPuts(TxnRequest txn, Consumer<PutRequest.Builder> change) {
+    TxnRequest.Builder changed = txn.toBuilder();
+    changed.getSuccessBuilderList().forEach(op -> change.accept(op.getRequestPutBuilder()));
+    return changed.build();
+  }
+
+  private static void pad(PutRequest.Builder put, int keyBytes) {
+    byte[] padding = new byte[Math.max(0, keyBytes - put.getKey().size())];
+    put.setKey(put.getKey().concat(ByteString.copyFrom(padding)));
   }
 
   private static TxnRequest hundredPuts(int batch, ByteString value) {

@@ -166,6 +166,31 @@ final class FairQuotaIT {
     }
   }
 
+  @Test
+  @Suite.Clients
+  void growingListsNextToFullIndexOnPostgresAreServedUntilTheyAreRejected() {
+    String endpoint = PostgresServer.shared().newDatabase();
+    try (Server server = Rowan.overWithHeap(endpoint, 256, "--quota-policy=fair");
+        Client client = server.client()) {
+      String value = "v".repeat(10_000);
+      for (int first = 0; first < 10_000; first += 100) {
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        for (int i = first; i < first + 100; i++) {
+          txn.addSuccessBuilder().setRequestPut(Requests.put("/registry/pods/a/" + i, value));
+        }
+        var _ = client.kv().txn(txn.build());
+      }
+      assertThatThrownBy(() -> floodWithKeys(client, 130)).hasMessageContaining("too many keys");
+      var list = Requests.get("/registry/pods/").setRangeEnd(Requests.get("/registry/q").getKey());
+
+      assertThat(client.kv().range(list.setLimit(5_000).build()).getKvsCount()).isEqualTo(5_000);
+      assertThatThrownBy(() ->
+              IntStream.rangeClosed(11, 20)
+                  .forEach(i -> client.kv().range(list.setLimit(500L * i).build())))
+          .hasMessageContaining("larger than max");
+    }
+  }
+
   private static void floodWithKeys(Client client, int digits) {
     for (int batch = 0; batch < 10_000; batch++) {
       TxnRequest.Builder txn = TxnRequest.newBuilder();

@@ -116,13 +116,10 @@ public final class ResponseRows implements AutoCloseable {
     while (from < ids.length) {
       int to = Math.min(from + pieceRows, ids.length);
       @Nullable KeyValue[] rows = Arrays.copyOfRange(found, from, to);
-      long pieceBytes = rows.length <= pieceRowsMin ? Long.MAX_VALUE : pieceBytesMax;
       long[] piece = Arrays.copyOfRange(ids, from, to);
-      boolean fit =
-          events
-              ? values.readEvents(piece, rows, pieceBytes)
-              : values.read(piece, rows, pieceBytes);
-      if (!fit) {
+      if (rows.length <= pieceRowsMin) {
+        fetchSmallestPiece(piece, rows, pieceBytesMax);
+      } else if (!fetch(piece, rows, pieceBytesMax)) {
         pieceRows = pieceRowsMin;
         progress.run();
         continue;
@@ -137,6 +134,36 @@ public final class ResponseRows implements AutoCloseable {
       if (more < pieceBytesMax / 4) {
         pieceRows = Math.min(pieceRowsMax, 2 * pieceRows);
       }
+    }
+  }
+
+  private boolean fetch(long[] ids, @Nullable KeyValue[] rows, long bytesMax) throws LogException {
+    return events ? values.readEvents(ids, rows, bytesMax) : values.read(ids, rows, bytesMax);
+  }
+
+  /**
+   * Fetches a piece that can't be split. On a small heap, even a single row can exceed the size of
+   * a piece, so the memory for fetching it is reserved in advance.
+   */
+  private void fetchSmallestPiece(long[] ids, @Nullable KeyValue[] rows, long pieceBytesMax)
+      throws LogException {
+    boolean fits = values.isLocal() || pieceBytesMax >= ROW_BYTES_MAX;
+    if (fetch(ids, rows, fits ? Long.MAX_VALUE : pieceBytesMax)) {
+      return;
+    }
+    long fetchBytes = values.fetchBytes(ids);
+    ResponseMemory memory = values.responses();
+    long available = memory.bytesMax();
+    if (bytes + fetchBytes > available) {
+      throw new NoMemory(ResponseMemory.tooLarge(bytes + fetchBytes, available), false);
+    }
+    if (!memory.tryAdd(fetchBytes)) {
+      throw new NoMemory(EtcdError.TOO_MANY_REQUESTS.status(), true);
+    }
+    try {
+      var _ = fetch(ids, rows, Long.MAX_VALUE);
+    } finally {
+      var _ = memory.add(-fetchBytes);
     }
   }
 

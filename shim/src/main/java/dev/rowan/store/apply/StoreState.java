@@ -83,7 +83,9 @@ public final class StoreState {
     IndexLoader.Loaded loaded = IndexLoader.load(log, null, loader, host);
     attach(loaded.index().view(), meta.leases());
     meta.commit();
-    values.responses().shareWithIndex(() -> loaded.index().view().heapBytesInUse());
+    // The replay buffer of a database server keeps its rows even while the cache is emptied.
+    long replayBytes = log.local() ? 0 : host.memory().replayBytes();
+    values.responses().shareWithIndex(() -> loaded.index().view().heapBytesInUse() + replayBytes);
     return new StoreState(loaded.index(), values, loader, loaded.head());
   }
 

@@ -2,9 +2,11 @@ package dev.rowan.store.apply;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.MemoryBudget;
@@ -55,21 +57,27 @@ public final class ValueCache {
 
   private static final long PIECE_BYTES_MAX = 16L << 20;
 
-  private final CommitLog log;
+  /**
+   * The heap that a value needs while it is fetched from a database server, as a multiple of its
+   * size. PostgreSQL's driver may receive it as hexadecimal text, which it then decodes.
+   */
+  private static final int DRIVER_COPIES = 3;
+
+  private final RevisionLog log;
   private final Cache<Long, KeyValue> newest;
   private final RecentValues recent;
   private final ResponseMemory responses;
 
-  public ValueCache(CommitLog log, MemoryBudget memory, Clock clock) {
+  public ValueCache(RevisionLog log, MemoryBudget memory, Clock clock) {
     this(log, memory.cacheBytes(), memory, clock);
   }
 
   /** Creates a cache for a command-line tool, whose responses may use the whole memory budget. */
-  public ValueCache(CommitLog log, long cacheBytes) {
+  public ValueCache(RevisionLog log, long cacheBytes) {
     this(log, cacheBytes, MemoryBudget.ofHeap(), Clock.SYSTEM);
   }
 
-  private ValueCache(CommitLog log, long cacheBytes, MemoryBudget memory, Clock clock) {
+  private ValueCache(RevisionLog log, long cacheBytes, MemoryBudget memory, Clock clock) {
     this.log = log;
     long recentBytes = cacheBytes / RECENT_SHARE;
     this.recent = new RecentValues(recentBytes, clock::nanoTime);
@@ -106,10 +114,21 @@ public final class ValueCache {
   /**
    * Returns the number of bytes that a reader fetches at a time. All large reads together fetch at
    * most an eighth of the response memory limit, because bytes count towards that limit only after
-   * they have been fetched.
+   * they have been fetched. If memory is scarce, that includes the driver's copies.
    */
   public long pieceBytes() {
-    return Math.min(PIECE_BYTES_MAX, responses.bytesMax() / 8 / (CommitLog.READERS_MAX - 1));
+    int copies = !log.local() && responses.isScarce() ? DRIVER_COPIES : 1;
+    return Math.min(
+        PIECE_BYTES_MAX, responses.bytesMax() / 8 / (CommitLog.READERS_MAX - 1) / copies);
+  }
+
+  /** Asks a database server how much heap is needed to fetch the given rows from it. */
+  long fetchBytes(long[] ids) throws LogException {
+    long bytes = 0;
+    for (@Nullable BareRow row : log.bareRows(ids)) {
+      bytes += row == null ? 0 : row.valueBytes();
+    }
+    return DRIVER_COPIES * bytes;
   }
 
   /** Returns the heap memory used by the given rows, in bytes. */

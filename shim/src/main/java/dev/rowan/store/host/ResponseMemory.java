@@ -1,6 +1,7 @@
 package dev.rowan.store.host;
 
 import com.github.benmanes.caffeine.cache.Policy;
+import dev.rowan.support.Memory;
 import io.grpc.Status;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -51,6 +52,11 @@ public final class ResponseMemory {
   /** Returns the size limit for a response that doesn't compete with others. */
   public long bytesMax() {
     return bytesBeside(0);
+  }
+
+  /** Returns whether responses can fill the heap, so that uncounted memory may not fit. */
+  public boolean isScarce() {
+    return Memory.isTinyHeap() || bytesBeside(cacheBytes) < budget.responseBytes();
   }
 
   /** Returns the limit for the JSON gateway, which can't use the cache's memory. */

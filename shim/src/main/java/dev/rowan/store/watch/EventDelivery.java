@@ -95,9 +95,7 @@ final class EventDelivery {
         changes.stream().mapToLong(Change::previousId).filter(id -> id != 0).distinct().toArray();
     @Nullable KeyValue[] rows = new KeyValue[ids.length];
     if (ids.length > PREVIOUS_ROWS_MAX
-        || !store
-            .values()
-            .readEvents(ids, rows, ids.length > 1 ? PREVIOUS_BYTES_MAX : Long.MAX_VALUE)
+        || !store.values().readEvents(ids, rows, PREVIOUS_BYTES_MAX)
         || ValueCache.heapBytes(rows) > PREVIOUS_BYTES_MAX) {
       return null;
     }
