@@ -52,31 +52,48 @@ public record LogReads(Connection connection, Sql sql) {
       throws SQLException, LogException {
     liveMeta(visitor::meta);
     ContinuityCheck continuity = new ContinuityCheck(Math.max(1, prunedRevision));
-    try (PreparedStatement select = sql.prepare(connection, RenderedStatement.KEYS_AFTER)) {
-      switch (sql.dialect()) {
-        case POSTGRES -> select.setLong(2, KEY_BYTES_MAX);
-        case MYSQL -> select.setFetchSize(FETCHED_KEYS);
-        case SQLITE -> {}
+    keys(row -> {
+      check.run();
+      long id = row.getLong(1);
+      byte[] key = row.getBytes(2);
+      if (key == null && sql.dialect() == Sql.Dialect.POSTGRES) {
+        return false;
       }
-      pages(
-          select,
-          -1,
-          row -> {
-            check.run();
-            long id = row.getLong(1);
-            continuity.next(id);
-            visitor.row(
-                id, row.getBytes(2), row.getLong(3), row.getLong(4), row.getLong(5), row.getInt(6));
-            return true;
-          });
-    }
+      continuity.next(id);
+      visitor.row(id, key, row.getLong(3), row.getLong(4), row.getLong(5), row.getInt(6));
+      return true;
+    });
     continuity.end(head.revision());
+  }
+
+  /**
+   * Reads all rows without their values. On PostgreSQL, the reader must stop at a null key, where a
+   * slower query continues that limits each page by its size.
+   */
+  private void keys(RowReader reader) throws SQLException, LogException {
+    if (sql.dialect() != Sql.Dialect.POSTGRES) {
+      try (PreparedStatement select = sql.prepare(connection, RenderedStatement.KEYS_AFTER)) {
+        if (sql.dialect() == Sql.Dialect.MYSQL) {
+          select.setFetchSize(FETCHED_KEYS);
+        }
+        var _ = pages(select, 1, -1, reader);
+      }
+      return;
+    }
+    long shortKeyBytes = KEY_BYTES_MAX / RenderedStatement.LOAD_ROWS;
+    try (PreparedStatement shortKeys =
+            sql.prepare(connection, RenderedStatement.SHORT_KEYS_AFTER, shortKeyBytes);
+        PreparedStatement longKeys =
+            sql.prepare(connection, RenderedStatement.LONG_KEYS_AFTER, -1, KEY_BYTES_MAX)) {
+      long last = pages(shortKeys, 2, -1, reader);
+      var _ = pages(longKeys, 1, last, reader);
+    }
   }
 
   /** Fills a page with the changes made since the caller's last known head. */
   public Changes changes(Head known, ChangesPage page) throws SQLException, LogException {
     try (PreparedStatement select = sql.prepare(connection, RenderedStatement.ROWS_AFTER)) {
-      pages(select, RowId.last(known.revision()), row -> page.add(Columns.row(row)));
+      var _ = pages(select, 1, RowId.last(known.revision()), row -> page.add(Columns.row(row)));
     }
     return page.full() ? page.endEarly() : page.end(metaAfter(known));
   }
@@ -125,24 +142,27 @@ public record LogReads(Connection connection, Sql sql) {
   }
 
   /**
-   * Reads all rows after an id, by repeating a query whose first parameter is that id until it
-   * returns no row.
+   * Reads all rows after an id, by repeating a query until it returns no row.
+   *
+   * @param idParameter the index of the query's parameter for that id
+   * @return the id of the last row that the reader took, or {@code after} if it took none
    */
-  private static void pages(PreparedStatement select, long after, RowReader reader)
+  private static long pages(PreparedStatement select, int idParameter, long after, RowReader reader)
       throws SQLException, LogException {
     long last = after;
     for (boolean more = true; more; ) {
       more = false;
-      select.setLong(1, last);
+      select.setLong(idParameter, last);
       try (ResultSet result = select.executeQuery()) {
         while (result.next()) {
           if (!reader.take(result)) {
-            return;
+            return last;
           }
           more = true;
           last = result.getLong(1);
         }
       }
     }
+    return last;
   }
 }

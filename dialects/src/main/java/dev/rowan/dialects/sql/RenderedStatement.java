@@ -14,9 +14,15 @@ public enum RenderedStatement {
   META_AFTER,
   /**
    * Selects up to {@link #LOAD_ROWS} rows after a given ID, with each value replaced by its length.
-   * On PostgreSQL, a second parameter limits the total size of all keys but the last.
    */
   KEYS_AFTER,
+  /** Like {@link #KEYS_AFTER}, but a key is null if it is longer than the first parameter. */
+  SHORT_KEYS_AFTER,
+  /**
+   * Like {@link #KEYS_AFTER}, but a second parameter limits the total size of all keys except the
+   * last. It takes three times as long.
+   */
+  LONG_KEYS_AFTER,
   /** Selects up to {@link #VALUE_ROWS} rows after an ID. */
   ROWS_AFTER,
   /** Selects the rows in the ID range (after, through]. */

@@ -21,6 +21,7 @@ import static org.jooq.impl.DSL.selectCount;
 import static org.jooq.impl.DSL.sum;
 import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.val;
+import static org.jooq.impl.DSL.when;
 
 import dev.rowan.migrations.Tables;
 import java.io.IOException;
@@ -110,7 +111,10 @@ public final class StatementRenderer {
                   dialect == Sql.Dialect.POSTGRES ? META.BUCKET.collate("C") : META.BUCKET,
                   META.ID);
       case META_AFTER -> meta().where(META.POSITION.gt(number()));
-      case KEYS_AFTER -> keysAfter();
+      case KEYS_AFTER -> keysAfter(LOG.KEY);
+      case SHORT_KEYS_AFTER ->
+          keysAfter(when(Queries.bytes(LOG.KEY).coerce(Long.class).le(number()), LOG.KEY));
+      case LONG_KEYS_AFTER -> longKeysAfter();
       case ROWS_AFTER ->
           rows(LOG.VALUE)
               .where(LOG.ID.gt(number()))
@@ -258,16 +262,17 @@ public final class StatementRenderer {
   }
 
   /** Returns a placeholder for a numeric parameter. */
-  private Query keysAfter() {
-    Select<?> page =
-        rows(Queries.bytesOrZero(LOG.VALUE).as("value_bytes"))
-            .where(LOG.ID.gt(number()))
-            .orderBy(LOG.ID)
-            .limit(inline(RenderedStatement.LOAD_ROWS));
-    if (dialect != Sql.Dialect.POSTGRES) {
-      return page;
-    }
-    Table<?> rows = page.asTable("page");
+  private static Select<?> keysAfter(Field<byte[]> key) {
+    Field<?> valueBytes = Queries.bytesOrZero(LOG.VALUE).as("value_bytes");
+    return select(LOG.ID, key, LOG.CREATE_REVISION, LOG.VERSION, LOG.LEASE, valueBytes)
+        .from(LOG)
+        .where(LOG.ID.gt(number()))
+        .orderBy(LOG.ID)
+        .limit(inline(RenderedStatement.LOAD_ROWS));
+  }
+
+  private static Query longKeysAfter() {
+    Table<?> rows = keysAfter(LOG.KEY).asTable("page");
     Field<Long> id = field(name("id"), Long.class);
     var keyBytes = Queries.bytes(field(name("key"), byte[].class));
     Field<Long> earlier =

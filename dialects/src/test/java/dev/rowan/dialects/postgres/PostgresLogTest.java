@@ -10,6 +10,7 @@ import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.CommitLog.Changes;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.InstanceRow;
+import dev.rowan.dialects.LoadedLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.SharedLog;
@@ -301,6 +302,17 @@ final class PostgresLogTest extends ServerLogContract {
 
   private @Nullable Changes take(SharedLog instance) {
     return instance.acquireWriteLock(batches.head(), 100);
+  }
+
+  @Test
+  void loadContinuesAfterKeysThatExceedOnePage() throws Exception {
+    List<LogRow> rows = new ArrayList<>();
+    for (int i = 0; i < 30; i++) {
+      rows.add(batches.put(i % 3 == 0 ? "short" + i : "k".repeat(1_000_000) + i, ""));
+      log.append(batches.next(rows.getLast()));
+    }
+
+    assertThat(LoadedLog.from(log).rows()).isEqualTo(rows);
   }
 
   @Test
