@@ -122,7 +122,12 @@ final class SuitesTest {
   void testsWaitForConditionsInsteadOfSleeping() {
     assertThat(matching("\\.sleep\\(|\\bpark(Nanos|Until)\\("))
         .containsExactlyInAnyOrder(
-            "FaultyCalls.java", "Faults.java", "TcpProxy.java", "SlowLink.java", "Caller.java");
+            "FaultyCalls.java",
+            "Faults.java",
+            "TcpProxy.java",
+            "SlowLink.java",
+            "DatabaseLink.java",
+            "Caller.java");
     assertThat(
             matching(
                 "\\.until\\(\\s*\\(\\) ->\\s*(System\\.(nanoTime|currentTimeMillis)|Instant\\.now|since\\()"))
