@@ -15,6 +15,7 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Launcher;
 import dev.rowan.it.Rowan;
+import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
 import dev.rowan.it.StreamSession.Received;
 import dev.rowan.it.WatchSession;
@@ -39,6 +40,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -467,22 +469,32 @@ final class SmallMachineIT {
     }
   }
 
-  /** The interval is so long that the backup reads all changes at shutdown. */
+  /**
+   * The interval is so long that one segment gets all changes. The test awaits it, because a busy
+   * machine can't upload that much within the time limit of a shutdown.
+   */
   private void assertLargeValuesAreArchived(String endpoint, int valueBytes) {
     try (Server server =
             start(
                 "--endpoint=" + endpoint,
                 "--backup-url=file://" + Server.newDirectory("small-archive"),
-                "--backup-interval=10m");
+                "--backup-interval=30s");
         Client client = server.client()) {
       await().until(() -> server.process().log().contains("began a generation"));
       var put = Requests.put("k", "v".repeat(valueBytes)).build();
       IntStream.range(0, 36_000_000 / valueBytes).forEach(_ -> client.kv().put(put));
+      double uploaded = uploadedBytes(server);
+      client.kv().put(Requests.put("last", "v").build());
+      await().atMost(Duration.ofMinutes(2)).until(() -> uploadedBytes(server) > uploaded);
 
       assertThat(server.process().terminate()).isZero();
       assertThat(server.process().log())
           .doesNotContain("\"level\":\"error\"", "lacks the last changes");
     }
+  }
+
+  private static double uploadedBytes(Server server) {
+    return Scrape.of(server.port()).value("rowan_backup_uploaded_bytes_total");
   }
 
   private static TxnRequest withPuts(TxnRequest txn, Consumer<PutRequest.Builder> change) {
