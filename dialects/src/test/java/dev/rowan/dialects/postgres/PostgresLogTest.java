@@ -273,6 +273,7 @@ final class PostgresLogTest extends ServerLogContract {
       link.blockResponsesAfter(1_000_000);
       var locking = threads.submit(() -> lost.acquireWriteLock(known, 100));
       await().until(link::isBlocked);
+      link.blockRequestsAfter(0);
 
       await().until(() -> take(log) != null);
 

@@ -114,9 +114,14 @@ public final class DatabaseLink implements AutoCloseable {
     byte[] buffer = new byte[BUFFER_BYTES];
     try (InputStream in = from.getInputStream();
         OutputStream out = to.getOutputStream()) {
-      for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
-        direction.delay(n);
-        out.write(buffer, 0, n);
+      try {
+        for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
+          direction.delay(n);
+          out.write(buffer, 0, n);
+        }
+      } finally {
+        // A stalled link doesn't deliver the end of the connection either.
+        direction.delay(0);
       }
     } catch (IOException e) {
       LOG.trace("a connection was closed", e);
