@@ -261,7 +261,6 @@ public final class StatementRenderer {
     };
   }
 
-  /** Returns a placeholder for a numeric parameter. */
   private static Select<?> keysAfter(Field<byte[]> key) {
     Field<?> valueBytes = Queries.bytesOrZero(LOG.VALUE).as("value_bytes");
     return select(LOG.ID, key, LOG.CREATE_REVISION, LOG.VERSION, LOG.LEASE, valueBytes)
@@ -290,6 +289,7 @@ public final class StatementRenderer {
         .orderBy(id);
   }
 
+  /** Returns a placeholder for a numeric parameter. */
   private static Param<Long> number() {
     return val(1L);
   }
