@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
@@ -76,7 +77,7 @@ public record LogReads(Connection connection, Sql sql) {
         if (sql.dialect() == Sql.Dialect.MYSQL) {
           select.setFetchSize(FETCHED_KEYS);
         }
-        var _ = pages(select, 1, -1, reader);
+        var _ = pages(select, 1, -1, RenderedStatement.LOAD_ROWS, reader);
       }
       return;
     }
@@ -85,15 +86,18 @@ public record LogReads(Connection connection, Sql sql) {
             sql.prepare(connection, RenderedStatement.SHORT_KEYS_AFTER, shortKeyBytes);
         PreparedStatement longKeys =
             sql.prepare(connection, RenderedStatement.LONG_KEYS_AFTER, -1, KEY_BYTES_MAX)) {
-      long last = pages(shortKeys, 2, -1, reader);
-      var _ = pages(longKeys, 1, last, reader);
+      OptionalLong last = pages(shortKeys, 2, -1, RenderedStatement.LOAD_ROWS, reader);
+      if (last.isPresent()) {
+        var _ = pages(longKeys, 1, last.getAsLong(), 1, reader);
+      }
     }
   }
 
   /** Fills a page with the changes made since the caller's last known head. */
   public Changes changes(Head known, ChangesPage page) throws SQLException, LogException {
     try (PreparedStatement select = sql.prepare(connection, RenderedStatement.ROWS_AFTER)) {
-      var _ = pages(select, 1, RowId.last(known.revision()), row -> page.add(Columns.row(row)));
+      RowReader reader = row -> page.add(Columns.row(row));
+      var _ = pages(select, 1, RowId.last(known.revision()), RenderedStatement.VALUE_ROWS, reader);
     }
     return page.full() ? page.endEarly() : page.end(metaAfter(known));
   }
@@ -142,27 +146,29 @@ public record LogReads(Connection connection, Sql sql) {
   }
 
   /**
-   * Reads all rows after an id, by repeating a query until it returns no row.
+   * Reads all rows after an id, by repeating a query.
    *
    * @param idParameter the index of the query's parameter for that id
-   * @return the id of the last row that the reader took, or {@code after} if it took none
+   * @param pageRows the minimum number of rows in every page except the last
+   * @return the id after which the reader stopped, or nothing if it took all rows
    */
-  private static long pages(PreparedStatement select, int idParameter, long after, RowReader reader)
+  private static OptionalLong pages(
+      PreparedStatement select, int idParameter, long after, int pageRows, RowReader reader)
       throws SQLException, LogException {
     long last = after;
-    for (boolean more = true; more; ) {
-      more = false;
+    for (int rows = pageRows; rows >= pageRows; ) {
+      rows = 0;
       select.setLong(idParameter, last);
       try (ResultSet result = select.executeQuery()) {
         while (result.next()) {
           if (!reader.take(result)) {
-            return last;
+            return OptionalLong.of(last);
           }
-          more = true;
+          rows++;
           last = result.getLong(1);
         }
       }
     }
-    return last;
+    return OptionalLong.empty();
   }
 }
