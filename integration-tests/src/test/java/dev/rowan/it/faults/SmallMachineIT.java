@@ -14,6 +14,7 @@ import dev.rowan.harness.ServerProcess;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Launcher;
+import dev.rowan.it.LeaseSession;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
@@ -386,6 +387,48 @@ final class SmallMachineIT {
       }
 
       assertThat(client.kv().range(page).getKvsCount()).isEqualTo(3);
+    }
+  }
+
+  @Test
+  void concurrentStreamsOfLargeValuesOnPostgresAreServed() {
+    try (Server server = start("--endpoint=" + PostgresServer.shared().newDatabase());
+        Client client = server.client()) {
+      String value = "v".repeat(1_500_000);
+      IntStream.range(0, 20)
+          .forEach(i -> client.kv().put(Requests.put("/small/" + i, value).build()));
+
+      var streams = Stream.generate(() -> client.kv().rangeStream(LIST)).limit(8).toList();
+
+      for (int chunk = 0; chunk < 20; chunk++) {
+        for (var stream : streams) {
+          assertThat(stream.next().getRangeResponse().getKvs(0).getValue().size())
+              .isEqualTo(value.length());
+        }
+      }
+    }
+  }
+
+  @Test
+  void leaseThatWasFilledWithMoreMemoryExpires() {
+    String endpoint = PostgresServer.shared().newDatabase();
+    try (Server server = Rowan.over(endpoint);
+        Client client = server.client();
+        LeaseSession renewals = client.keepAlive()) {
+      var grant = LeaseGrantRequest.newBuilder().setID(7).setTTL(15).build();
+      var _ = client.lease().leaseGrant(grant);
+      for (int batch = 0; batch < 400; batch++) {
+        client.kv().txn(withPuts(hundredPuts(batch, ByteString.EMPTY), put -> put.setLease(7)));
+        renewals.renew(7);
+      }
+    }
+
+    try (Server server = start("--endpoint=" + endpoint);
+        Client client = server.client()) {
+      RangeRequest count = LIST.toBuilder().setCountOnly(true).build();
+      assertThat(client.kv().range(count).getCount()).isEqualTo(40_000);
+
+      await().atMost(Duration.ofMinutes(2)).until(() -> client.kv().range(count).getCount() == 0);
     }
   }
 

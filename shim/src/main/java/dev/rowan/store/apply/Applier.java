@@ -1,5 +1,7 @@
 package dev.rowan.store.apply;
 
+import com.google.common.collect.Lists;
+import com.google.common.collect.Ordering;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.DowngradeVersion;
 import dev.rowan.base.etcd.EtcdError;
@@ -31,6 +33,7 @@ import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.store.alarm.Alarms;
 import dev.rowan.store.alarm.DowngradeJob;
+import dev.rowan.store.apply.ChangeLimit.Keys;
 import dev.rowan.store.auth.AuthAdmin;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.lease.Lessor;
@@ -58,6 +61,12 @@ public final class Applier {
   static final String TERM_BUCKET = "term";
 
   static final ByteString TERM_ID = ByteString.copyFromUtf8("newest");
+
+  /**
+   * The maximum number of keys in each part of a lease that expires in parts. Small parts leave
+   * room for the lease's remaining keys, and delay other writes only briefly.
+   */
+  private static final int EXPIRY_PART_KEYS_MAX = 10_000;
 
   private final PendingBatch pending;
   private final Lessor leases;
@@ -218,9 +227,34 @@ public final class Applier {
    * If the keys don't fit into one revision, several revisions are used.
    */
   private void revokeLease(Lease lease) {
-    List<ByteString> keys = new ArrayList<>(lease.keys());
-    keys.sort(ByteString.unsignedLexicographicalComparator());
-    for (List<ByteString> part : parts(keys)) {
+    deleteFirstKeys(lease, lease.keys().size());
+    leases.remove(lease);
+    pending.setMeta(LeaseRows.BUCKET, LeaseRows.id(lease.id()), null);
+  }
+
+  /**
+   * Revokes an expired lease, or deletes only some of its keys if all of them would exhaust the
+   * heap, which would recur after every restart. The lease is then stored as expired, so that no
+   * client can renew it with keys missing, and later checks delete the rest.
+   *
+   * @return whether the lease was revoked
+   */
+  private boolean revokeExpired(Lease lease) {
+    Keys keys = Keys.of(lease);
+    if (changeLimit.allowsExpiry(keys)) {
+      revokeLease(lease);
+      return true;
+    }
+    deleteFirstKeys(lease, (int) Math.min(EXPIRY_PART_KEYS_MAX, changeLimit.fitting(keys)));
+    leases.set(lease.id(), Lessor.EXPIRED_TTL_SECONDS);
+    store(lease.id(), Lessor.EXPIRED_TTL_SECONDS);
+    return false;
+  }
+
+  private void deleteFirstKeys(Lease lease, int count) {
+    List<ByteString> keys =
+        Ordering.from(ByteString.unsignedLexicographicalComparator()).leastOf(lease.keys(), count);
+    for (List<ByteString> part : Lists.partition(keys, RowId.SUB_MAX)) {
       pending.begin();
       for (ByteString key : part) {
         KeyEntry entry = pending.live(key.toByteArray());
@@ -230,16 +264,6 @@ public final class Applier {
       }
       pending.end();
     }
-    leases.remove(lease);
-    pending.setMeta(LeaseRows.BUCKET, LeaseRows.id(lease.id()), null);
-  }
-
-  private static List<List<ByteString>> parts(List<ByteString> keys) {
-    List<List<ByteString>> parts = new ArrayList<>();
-    for (int from = 0; from < keys.size(); from += RowId.SUB_MAX) {
-      parts.add(keys.subList(from, Math.min(keys.size(), from + RowId.SUB_MAX)));
-    }
-    return parts;
   }
 
   /** Renews a lease, or revokes it if it has expired (L-4). */
@@ -252,7 +276,7 @@ public final class Applier {
     }
     if (leases.expired(lease)) {
       if (mayRevokeExpiredLeases()) {
-        revokeLease(lease);
+        var _ = revokeExpired(lease);
       }
       return response.build();
     }
@@ -297,8 +321,12 @@ public final class Applier {
       return 0;
     }
     long before = pending.revision();
-    List<Lease> revoked = withinChangeLimit(ended);
-    revoked.forEach(this::revokeLease);
+    List<Lease> revoked = new ArrayList<>();
+    for (Lease lease : withinChangeLimit(ended)) {
+      if (revokeExpired(lease)) {
+        revoked.add(lease);
+      }
+    }
     expiries = expiries.plus(new LeaseExpiries(before, pending.revision()));
     metricUpdates.add(metrics -> metrics.leasesExpired(revoked.size()));
     return revoked.size();
@@ -309,7 +337,7 @@ public final class Applier {
    * and at least one. The next check for expired leases finds the rest.
    */
   private List<Lease> withinChangeLimit(List<Lease> ended) {
-    ChangeLimit.Keys keys = ChangeLimit.Keys.NONE;
+    Keys keys = Keys.NONE;
     for (int i = 0; i < ended.size(); i++) {
       keys = keys.plus(ended.get(i).keys().size(), ended.get(i).keyBytes());
       if (i > 0 && keys.count() > changeLimit.fitting(keys)) {

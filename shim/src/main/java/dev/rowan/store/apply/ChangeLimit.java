@@ -1,6 +1,7 @@
 package dev.rowan.store.apply;
 
 import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.store.lease.Lessor.Lease;
 
 /**
  * The number of keys that one commit can change without exhausting the heap, which depends on their
@@ -12,6 +13,10 @@ public record ChangeLimit(MemoryBudget memory, long indexUsedBytes) {
   /** A number of changed keys, and their total length in bytes. */
   record Keys(long count, long bytes) {
     static final Keys NONE = new Keys(0, 0);
+
+    static Keys of(Lease lease) {
+      return new Keys(lease.keys().size(), lease.keyBytes());
+    }
 
     Keys plus(long moreKeys, long moreBytes) {
       return new Keys(count + moreKeys, bytes + moreBytes);
@@ -25,6 +30,11 @@ public record ChangeLimit(MemoryBudget memory, long indexUsedBytes) {
   /** Returns how many keys of this length can be changed in the memory that is free. */
   long fitting(Keys keys) {
     return memory.changesThatFit(indexUsedBytes, keys.averageBytes());
+  }
+
+  /** Returns whether the keys of an expired lease can all be deleted in one commit. */
+  boolean allowsExpiry(Keys keys) {
+    return keys.count() <= memory.expiringKeysMax(indexUsedBytes, keys.averageBytes());
   }
 
   /** Returns how many keys of this length can be changed at most, however much memory is free. */

@@ -248,11 +248,10 @@ public final class TxnApplier {
     if (lease == null) {
       throw EtcdError.LEASE_NOT_FOUND.exception();
     }
-    // When a lease expires, all of its keys are deleted in one revision. An expiry can't be
-    // rejected, so enforce the limit on changes per revision now.
+    // A revocation deletes all of the lease's keys in one revision and can't be rejected, so
+    // enforce the limit on changes per revision now.
     if (!lease.keys().contains(request.getKey())) {
-      checkChangeCount(
-          new Keys(lease.keys().size(), lease.keyBytes()).plus(1, request.getKey().size()));
+      checkChangeCount(Keys.of(lease).plus(1, request.getKey().size()));
     }
   }
 

@@ -28,6 +28,12 @@ public final class Lessor {
   /** The maximum TTL in seconds, which is the same as etcd's (L-1). */
   public static final long TTL_SECONDS_MAX = 9_000_000_000L;
 
+  /**
+   * The TTL of an expired lease whose keys are being deleted in parts. No client is granted this
+   * TTL, and the lease stays expired after a restart or an outage.
+   */
+  public static final long EXPIRED_TTL_SECONDS = 0;
+
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
   /** The queue of expiry checks is never rebuilt below this size. */
@@ -55,8 +61,8 @@ public final class Lessor {
 
   public static final class Lease {
     private final long id;
-    private final long ttlSeconds;
     private final Set<ByteString> keys = new HashSet<>();
+    private long ttlSeconds;
     private long keyBytes;
     private long expiryNanos;
 
@@ -106,10 +112,14 @@ public final class Lessor {
   /** Adds a lease that expires after its TTL plus {@code extraSeconds}. */
   public void grant(long id, long ttlSeconds, double extraSeconds) {
     Lease lease = new Lease(id, ttlSeconds);
-    lease.expiryNanos = now() + (long) ((ttlSeconds + extraSeconds) * NANOS_PER_SECOND);
     leases.put(id, lease);
-    expiryChecks.add(new Expiration(lease.expiryNanos, id));
     undo.push(() -> leases.remove(id));
+    expireAt(lease, now() + (long) ((ttlSeconds + extraSeconds) * NANOS_PER_SECOND));
+  }
+
+  private void expireAt(Lease lease, long expiryNanos) {
+    lease.expiryNanos = expiryNanos;
+    expiryChecks.add(new Expiration(expiryNanos, lease.id));
     if (expiryChecks.size() > Math.max(REBUILD_CHECKS_MIN, 2L * leases.size())) {
       rebuildExpiryChecks();
     }
@@ -131,14 +141,19 @@ public final class Lessor {
 
   /** Adds a lease, or changes the TTL of an existing lease while keeping its attached keys. */
   public void set(long id, long ttlSeconds) {
-    Lease before = leases.get(id);
-    if (before != null) {
-      remove(before);
+    Lease lease = leases.get(id);
+    if (lease == null) {
+      grant(id, ttlSeconds, 0);
+      return;
     }
-    grant(id, ttlSeconds, 0);
-    if (before != null) {
-      before.keys.forEach(key -> attach(id, key));
-    }
+    long oldTtlSeconds = lease.ttlSeconds;
+    long oldExpiryNanos = lease.expiryNanos;
+    undo.push(() -> {
+      lease.ttlSeconds = oldTtlSeconds;
+      expireAt(lease, oldExpiryNanos);
+    });
+    lease.ttlSeconds = ttlSeconds;
+    expireAt(lease, expiryIfRenewed(lease));
   }
 
   /** Removes a lease. The caller is responsible for deleting its keys. */
@@ -201,7 +216,7 @@ public final class Lessor {
   }
 
   public boolean expired(Lease lease) {
-    return lease.expiryNanos <= now();
+    return lease.ttlSeconds == EXPIRED_TTL_SECONDS || lease.expiryNanos <= now();
   }
 
   /**

@@ -36,6 +36,31 @@ final class LessorTest {
   }
 
   @Test
+  void rollbackRestoresTheTtlAndExpiryTime() {
+    Lease lease = granted(10);
+    leases.attach(1, KEY);
+    leases.commit();
+    leases.set(1, 100);
+    advanceClock(10);
+    assertThat(leases.expired(10, Duration.ZERO)).isEmpty();
+
+    leases.rollback();
+
+    assertThat(lease.ttlSeconds()).isEqualTo(10);
+    assertThat(lease.keys()).containsExactly(KEY);
+    assertThat(leases.expired(10, Duration.ZERO)).containsExactly(lease);
+  }
+
+  @Test
+  void leaseThatIsStoredAsExpiredIsNotExtendedByOutage() {
+    Lease lease = granted(Lessor.EXPIRED_TTL_SECONDS);
+
+    leases.extendAll(TimeUnit.SECONDS.toNanos(10));
+
+    assertThat(leases.expired(lease)).isTrue();
+  }
+
+  @Test
   void expiredLeaseIsReportedOnlyAfterTheGracePeriod() {
     Lease lease = granted(10);
     advanceClock(11);
