@@ -39,6 +39,9 @@ public final class Lessor {
   /** The queue of expiry checks is never rebuilt below this size. */
   private static final int REBUILD_CHECKS_MIN = 1_000;
 
+  private static final Comparator<Lease> EARLIEST_FIRST =
+      Comparator.comparingLong(lease -> lease.expiryNanos);
+
   private final LongSupplier nanoTime;
   private final Map<Long, Lease> leases = new HashMap<>();
   private final Deque<Runnable> undo = new ArrayDeque<>();
@@ -227,7 +230,10 @@ public final class Lessor {
     return Math.floorDiv(lease.expiryNanos - now(), NANOS_PER_SECOND);
   }
 
-  /** Returns the leases that expired at least {@code overdue} ago, earliest first. */
+  /**
+   * Returns the leases that expired at least {@code overdue} ago, earliest first. A lease that
+   * expires in parts counts from its latest part, so that it doesn't hold up the others.
+   */
   public List<Lease> expired(int leasesMax, Duration overdue) {
     List<Lease> expired = new ArrayList<>();
     long now = now() - overdue.toNanos();
@@ -247,13 +253,14 @@ public final class Lessor {
       }
     }
     expiryChecks.addAll(rescheduled);
+    expired.sort(EARLIEST_FIRST);
     return expired;
   }
 
   /** Returns all leases, ordered by expiry time with the earliest first. */
   public List<Lease> byRemainingTime() {
     List<Lease> all = new ArrayList<>(leases.values());
-    all.sort(Comparator.comparingLong((Lease lease) -> lease.expiryNanos));
+    all.sort(EARLIEST_FIRST);
     return all;
   }
 

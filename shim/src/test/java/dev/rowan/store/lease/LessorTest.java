@@ -61,6 +61,19 @@ final class LessorTest {
   }
 
   @Test
+  void leaseThatExpiresInPartsFollowsLeasesThatWereWaiting() {
+    leases.grant(1, 10, 0);
+    leases.grant(2, 11, 0);
+    advanceClock(11);
+    assertThat(leases.expired(10, Duration.ZERO)).map(Lease::id).containsExactly(1L, 2L);
+    advanceClock(1);
+
+    leases.set(1, Lessor.EXPIRED_TTL_SECONDS);
+
+    assertThat(leases.expired(10, Duration.ZERO)).map(Lease::id).containsExactly(2L, 1L);
+  }
+
+  @Test
   void expiredLeaseIsReportedOnlyAfterTheGracePeriod() {
     Lease lease = granted(10);
     advanceClock(11);
