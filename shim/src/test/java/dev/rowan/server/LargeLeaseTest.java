@@ -1,6 +1,7 @@
 package dev.rowan.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
@@ -74,6 +75,11 @@ final class LargeLeaseTest {
     return submit(server, new Command.LeaseKeepAlive(renewal)).join().getTTL();
   }
 
+  private static CompletableFuture<?> revoke(LocalServer server) {
+    var revocation = LeaseRevokeRequest.newBuilder().setID(LEASE).build();
+    return submit(server, new Command.LeaseRevoke(revocation));
+  }
+
   private static long keys(LocalServer server) {
     return server.store().view().liveRows().count();
   }
@@ -122,12 +128,36 @@ final class LargeLeaseTest {
   }
 
   @Test
+  void putWithPartlyDeletedLeaseIsRefused() throws Exception {
+    try (LocalServer server = start(1 << 20)) {
+      var _ = attach(server, 4 * PART_KEYS);
+      var _ = submit(server, EXPIRE);
+
+      var put = new Command.Put(SmallStore.request("k0", "").setLease(LEASE).build());
+
+      assertThatThrownBy(submit(server, put)::join).hasMessageContaining("lease not found");
+    }
+  }
+
+  @Test
+  void revocationOfPartlyDeletedLeaseIsRefusedAndItsExpiryContinues() throws Exception {
+    try (LocalServer server = start(1 << 20)) {
+      long revision = attach(server, 4 * PART_KEYS);
+      var _ = submit(server, EXPIRE);
+
+      assertThatThrownBy(revoke(server)::join).hasMessageContaining("lease not found");
+
+      await().until(() -> keys(server) == 0);
+      assertThat(server.store().view().revision()).isEqualTo(revision + 4);
+    }
+  }
+
+  @Test
   void revocationByClientUsesOneRevisionRegardlessOfTheFreeMemory() throws Exception {
     try (LocalServer server = start(1 << 20)) {
       long revision = attach(server, 3 * PART_KEYS);
 
-      var revoke = LeaseRevokeRequest.newBuilder().setID(LEASE).build();
-      var _ = submit(server, new Command.LeaseRevoke(revoke)).join();
+      var _ = revoke(server).join();
 
       assertThat(keys(server)).isZero();
       assertThat(server.store().view().revision()).isEqualTo(revision + 1);

@@ -213,11 +213,7 @@ public final class Applier {
   }
 
   private LeaseRevokeResponse revoke(LeaseRevokeRequest request) {
-    Lease lease = leases.find(request.getID());
-    if (lease == null) {
-      throw EtcdError.LEASE_NOT_FOUND.exception();
-    }
-    revokeLease(lease);
+    revokeLease(leases.require(request.getID()));
     metricUpdates.add(Metrics::leaseRevoked);
     return LeaseRevokeResponse.newBuilder().setHeader(header()).build();
   }

@@ -244,10 +244,7 @@ public final class TxnApplier {
     if (request.getLease() == 0) {
       return;
     }
-    Lease lease = pending.leases().find(request.getLease());
-    if (lease == null) {
-      throw EtcdError.LEASE_NOT_FOUND.exception();
-    }
+    Lease lease = pending.leases().require(request.getLease());
     // A revocation deletes all of the lease's keys in one revision and can't be rejected, so
     // enforce the limit on changes per revision now.
     if (!lease.keys().contains(request.getKey())) {

@@ -2,6 +2,7 @@ package dev.rowan.store.lease;
 
 import com.google.common.annotations.VisibleForTesting;
 import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.EtcdError;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -110,6 +111,18 @@ public final class Lessor {
 
   public @Nullable Lease find(long id) {
     return leases.get(id);
+  }
+
+  /**
+   * Returns the lease that a client wants to attach a key to or revoke. A lease that is stored as
+   * expired isn't found, because clients may have seen the deletion of some of its keys.
+   */
+  public Lease require(long id) {
+    Lease lease = leases.get(id);
+    if (lease == null || lease.ttlSeconds == EXPIRED_TTL_SECONDS) {
+      throw EtcdError.LEASE_NOT_FOUND.exception();
+    }
+    return lease;
   }
 
   /** Adds a lease that expires after its TTL plus {@code extraSeconds}. */
