@@ -64,8 +64,8 @@ final class Faults {
     return stepsLeft.decrementAndGet() == 0 ? planned : Kind.NONE;
   }
 
-  /** Returns whether the scheduled fault has been injected. */
-  boolean wasInjected() {
-    return stepsLeft.get() <= 0;
+  /** Cancels the schedule, and returns whether a step had already received the fault. */
+  boolean endPlan() {
+    return stepsLeft.getAndSet(0) <= 0;
   }
 }

@@ -492,10 +492,14 @@ final class SimulatedTakeover implements AutoCloseable {
             task -> Thread.ofPlatform().start(task));
     boolean own = trySwitch(instance, request(Action.SWITCH));
     boolean switched = second.join() || own;
-    if (instance.faults.wasInjected()) {
+    if (instance.faults.endPlan()) {
       coverage.add(kind.toString());
+      // A background append can receive the fault and outlast the switch. Its crash must happen
+      // before this round restarts the crashed instances.
+      if (kind == Faults.Kind.CRASH_BEFORE || kind == Faults.Kind.CRASH_AFTER) {
+        instance.crash();
+      }
     }
-    instance.faults.plan(Faults.Kind.NONE, 0);
     rivalOwns = false;
     rivalsAlarm(AlarmAction.DEACTIVATE);
     promises.check();
