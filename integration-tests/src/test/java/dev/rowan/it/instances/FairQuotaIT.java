@@ -16,6 +16,7 @@ import dev.rowan.it.Server;
 import dev.rowan.it.WatchSession;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.DefragmentRequest;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
@@ -48,6 +49,7 @@ final class FairQuotaIT {
   private static final String[] FLAGS = {"--quota-policy=fair", "--quota-backend-bytes=32MiB"};
   private static final String REPORTS = "/registry/example.com/reports/team-a/";
   private static final String LEASE = "/registry/leases/kube-node-lease/node";
+  private static final int SPEC_BYTES = 75_000;
 
   private final Random random = new Random(1);
 
@@ -55,7 +57,7 @@ final class FairQuotaIT {
    * The number of random bytes in each object that the test writes. PostgreSQL can't compress these
    * bytes.
    */
-  private int randomBytes = 75_000;
+  private int randomBytes = SPEC_BYTES;
 
   @Test
   void allPostgresInstancesEnforceQuota() {
@@ -233,10 +235,8 @@ final class FairQuotaIT {
 
   private void floodAndCleanUp(Server flooded, Server restarted) {
     try (Client client = flooded.client()) {
-      int firstRefused = floodUntilRefused(client, 0);
+      int firstRefused = fill(client);
       restarted.restart();
-      // Writes count at their uncompressed size until the store is measured again. The restart has
-      // allowed time for that, so the space that this frees is filled first.
       int objects = floodUntilRefused(client, firstRefused);
       try (Client other = restarted.client()) {
         await()
@@ -268,6 +268,21 @@ final class FairQuotaIT {
             .untilAsserted(() -> put(client, REPORTS + 0, report(false)));
       }
     }
+  }
+
+  /**
+   * Fills the store, and returns the number of objects. Compressible writes count at their full
+   * size until the next measurement, which a defragmentation forces. The store is full once that
+   * frees no more space.
+   */
+  private int fill(Client client) {
+    int objects = floodUntilRefused(client, 0);
+    for (int before = 0; randomBytes < SPEC_BYTES && objects > before; ) {
+      before = objects;
+      var _ = client.maintenance().defragment(DefragmentRequest.getDefaultInstance());
+      objects = floodUntilRefused(client, before);
+    }
+    return objects;
   }
 
   /** Writes objects until one is rejected, and returns the index of that object. */
@@ -305,7 +320,7 @@ final class FairQuotaIT {
   }
 
   private String report(boolean terminating) {
-    byte[] spec = new byte[75_000];
+    byte[] spec = new byte[SPEC_BYTES];
     random.nextBytes(spec);
     Arrays.fill(spec, 0, spec.length - randomBytes, (byte) 0);
     return "{\"apiVersion\":\"example.com/v1\",\"kind\":\"Report\",\"metadata\":{%s},\"spec\":\"%s\"}"
