@@ -1,5 +1,6 @@
 package dev.rowan.quorum;
 
+import com.google.common.collect.Lists;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
@@ -68,12 +69,12 @@ final class BatchCodec {
         .setTimeMs(batch.timeMillis());
   }
 
-  /** Decodes a batch from the complete list of its entries. */
+  /** Decodes a batch from the complete list of its entries. Its rows are a view, to save memory. */
   static Batch decode(List<dev.rowan.proto.rowanpb.Batch> parts) {
-    List<LogRow> rows = new ArrayList<>();
+    List<Row> rows = new ArrayList<>();
     List<MetaRow> meta = new ArrayList<>();
     for (dev.rowan.proto.rowanpb.Batch part : parts) {
-      part.getRowsList().forEach(row -> rows.add(RowCodec.decode(row)));
+      rows.addAll(part.getRowsList());
       part.getMetaList().forEach(row -> meta.add(RowCodec.decode(row)));
     }
     dev.rowan.proto.rowanpb.Batch any = parts.getFirst();
@@ -83,7 +84,7 @@ final class BatchCodec {
         any.getExpectedToken(),
         any.getRevision(),
         any.getCompactRevision(),
-        rows,
+        Lists.transform(rows, RowCodec::decode),
         meta,
         any.getTimeMs());
   }

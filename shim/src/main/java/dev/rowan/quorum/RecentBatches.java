@@ -20,17 +20,27 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecentBatches {
   /**
-   * The maximum total size of the cached keys and values. The most recent batch is retained even if
-   * it is larger.
+   * The maximum total size of the cached rows. The most recent batch is retained even if it is
+   * larger.
    */
   private static final long BYTES_MAX = 2L << 20;
 
+  /** The heap of a row besides its key and value. */
+  private static final int ROW_BYTES = 128;
+
   private static final int COUNT_MAX = 1_000;
+
+  /** A batch with more rows isn't cached, because the sequencer reads it from the file anyway. */
+  private static final int BATCH_ROWS_MAX = 10_000;
 
   private final Deque<Batch> batches = new ArrayDeque<>();
   private long bytes;
 
   void add(Batch batch) {
+    if (batch.rows().size() > BATCH_ROWS_MAX) {
+      clear();
+      return;
+    }
     batches.addLast(batch);
     bytes += bytes(batch);
     while (batches.size() > 1 && (bytes > BYTES_MAX || batches.size() > COUNT_MAX)) {
@@ -41,7 +51,7 @@ final class RecentBatches {
   private static long bytes(Batch batch) {
     long bytes = 0;
     for (LogRow row : batch.rows()) {
-      bytes += row.key().size() + row.value().size();
+      bytes += ROW_BYTES + row.key().size() + row.value().size();
     }
     for (MetaRow row : batch.meta()) {
       bytes += row.blob() == null ? 0 : row.blob().size();
