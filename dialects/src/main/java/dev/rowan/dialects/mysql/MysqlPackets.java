@@ -14,8 +14,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Packs statements into as few packets as the server's packet size limit allows. Consecutive rows
- * for the same table are merged into one statement. Not thread safe.
+ * Packs statements into as few packets as the limits on their size allow. Consecutive rows for the
+ * same table are merged into one statement. Not thread safe.
  */
 final class MysqlPackets {
   private static final Insert ROW =
@@ -56,6 +56,12 @@ final class MysqlPackets {
 
   /** Whether the heap is too small for the driver's larger buffer. */
   private static final boolean SMALL_HEAP = Memory.isTinyHeap();
+
+  /**
+   * The maximum number of parameters in a packet, which is enough for 5,000 rows. The driver needs
+   * more heap for a parameter than for its text.
+   */
+  private static final int PARAMETERS_MAX = 30_000;
 
   private final long rowBytesMax;
   private final boolean oneStatementEach;
@@ -141,7 +147,7 @@ final class MysqlPackets {
       // error.
       throw rejected(rowBytes);
     }
-    if (bytes > 0 && bytes + rowBytes > rowBytesMax) {
+    if (bytes > 0 && (bytes + rowBytes > rowBytesMax || values.size() >= PARAMETERS_MAX)) {
       finishPacket();
     }
     if (insert.equals(open)) {

@@ -41,11 +41,10 @@ final class PostgresAppend {
         RETURNING position
       ), appended AS (
         INSERT INTO {log} (id, key, create_revision, version, lease, value)
-        SELECT r.* FROM moved, unnest(?::bigint[], ?::bytea[], ?::bigint[], ?::bigint[],
-          ?::bigint[], ?::bytea[]) r
+        %s CROSS JOIN moved
       )
       """
-          .formatted(PostgresHosts.FINGERPRINT);
+          .formatted(PostgresHosts.FINGERPRINT, PostgresParameters.ROWS);
 
   static final String REPLACE_META =
       "ON CONFLICT (bucket, id) DO UPDATE SET blob = EXCLUDED.blob, position = EXCLUDED.position";

@@ -15,8 +15,8 @@ import java.util.List;
 /** A bulk load into PostgreSQL. */
 final class PostgresBulkLoad extends ServerBulkLoad {
   private static final String ROWS =
-      "INSERT INTO {log} (id, key, create_revision, version, lease, value) SELECT * FROM"
-          + " unnest(?::bigint[], ?::bytea[], ?::bigint[], ?::bigint[], ?::bigint[], ?::bytea[])";
+      "INSERT INTO {log} (id, key, create_revision, version, lease, value) "
+          + PostgresParameters.ROWS;
 
   private static final String META =
       "INSERT INTO {meta} (bucket, id, blob, position)"

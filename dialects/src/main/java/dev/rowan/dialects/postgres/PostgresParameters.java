@@ -18,6 +18,15 @@ import org.postgresql.PGConnection;
  * column, in PostgreSQL's binary format. Not thread-safe.
  */
 final class PostgresParameters {
+  /** Selects the columns id, key, create_revision, version, lease and value from the arrays. */
+  static final String ROWS =
+      """
+      SELECT r.id, r.key, coalesce(r.created, 0), coalesce(r.version, 0), coalesce(r.lease, 0),
+        r.value
+      FROM unnest(?::bigint[], ?::bytea[], ?::bigint[], ?::bigint[], ?::bigint[], ?::bytea[])
+        r (id, key, created, version, lease, value)
+      """;
+
   private final List<Object> values = new ArrayList<>();
 
   private record TypedArray(String type, Object elements) {}
@@ -34,14 +43,22 @@ final class PostgresParameters {
     return this;
   }
 
-  /** Adds the columns id, key, create_revision, version, lease and value. */
+  /**
+   * Adds the parameters of {@link #ROWS}. To save memory, the last four columns omit the deletions
+   * at the end of the list, which {@code unnest} pads with NULL.
+   */
   PostgresParameters rows(List<LogRow> rows) {
+    int end = rows.size();
+    while (end > 0 && rows.get(end - 1).deleted()) {
+      end--;
+    }
+    List<LogRow> leading = rows.subList(0, end);
     return numberColumn(rows, LogRow::id)
         .bytesColumn(rows, LogRow::key)
-        .numberColumn(rows, LogRow::createRevision)
-        .numberColumn(rows, LogRow::version)
-        .numberColumn(rows, LogRow::leaseId)
-        .bytesColumn(rows, row -> row.deleted() ? null : row.value());
+        .numberColumn(leading, LogRow::createRevision)
+        .numberColumn(leading, LogRow::version)
+        .numberColumn(leading, LogRow::leaseId)
+        .bytesColumn(leading, row -> row.deleted() ? null : row.value());
   }
 
   /** Adds the columns bucket, id and blob. */
