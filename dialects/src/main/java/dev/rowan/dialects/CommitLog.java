@@ -104,6 +104,14 @@ public interface CommitLog {
   /** Returns whether rows are read from a local file, whose pages the kernel caches. */
   boolean local();
 
+  /**
+   * Returns the heap that a deletion needs with this log. The default applies to a SQLite file,
+   * from which a backup reads the keys again.
+   */
+  default DeletionCost deletionCost() {
+    return new DeletionCost(190, 1);
+  }
+
   /** Returns the number of threads that may read rows concurrently without delaying an append. */
   default int readers() {
     return READERS_MAX;

@@ -44,9 +44,12 @@ public final class Rowan {
 
   private static Server withHeap(int megabytes, Path directory, String endpoint, String... flags) {
     int port = Ports.free();
-    List<String> jvm = List.of("-Xmx" + megabytes + "m", "-XX:+ExitOnOutOfMemoryError");
-    ServerProcess process = launch(jvm, directory, port, endpoint, flags);
+    ServerProcess process = launch(heap(megabytes), directory, port, endpoint, flags);
     return new Server("rowan-heap", process.awaitReady(), port, directory);
+  }
+
+  private static List<String> heap(int megabytes) {
+    return List.of("-Xmx" + megabytes + "m", "-XX:+ExitOnOutOfMemoryError");
   }
 
   /**
@@ -137,6 +140,14 @@ public final class Rowan {
   public static List<Server> quorum(int count, String... flags) {
     return Members.start(
         count, (name, peerPort, cluster) -> member(name, peerPort, cluster, flags).awaitReady());
+  }
+
+  /** Like {@link #quorum}, with the given heap size in MiB for each member. */
+  public static List<Server> quorumWithHeap(int count, int megabytes, String... flags) {
+    return Members.start(
+        count,
+        (name, peerPort, cluster) ->
+            member(heap(megabytes), name, Ports.free(), peerPort, cluster, flags).awaitReady());
   }
 
   /**

@@ -5,6 +5,7 @@ import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.CommitLog.Changes;
 import dev.rowan.dialects.CommitLog.LoadVisitor;
+import dev.rowan.dialects.DeletionCost;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
@@ -139,6 +140,12 @@ public final class QuorumLog implements SharedLog {
     return machine.installs();
   }
 
+  /** A member holds the batch both as entries of the Raft log and as decoded rows. */
+  @Override
+  public DeletionCost deletionCost() {
+    return new DeletionCost(370, 2);
+  }
+
   @Override
   public boolean local() {
     return true;
@@ -187,11 +194,14 @@ public final class QuorumLog implements SharedLog {
     }
     machine.setOwnToken(batch.token());
     Deque<CompletableFuture<LogPosition>> entries = new ArrayDeque<>();
-    for (dev.rowan.proto.rowanpb.Batch part : BatchCodec.encode(batch, partBytesMax)) {
+    // Each part is released once it has been proposed, because a batch can fill much of the heap.
+    var parts = new ArrayDeque<>(BatchCodec.encode(batch, partBytesMax));
+    while (!parts.isEmpty()) {
       if (entries.size() == PARTS_IN_FLIGHT_MAX) {
         LogPosition _ = await(entries.remove(), "appending");
       }
-      entries.add(member.propose(Entry.newBuilder().setBatch(part).build().toByteString()));
+      entries.add(
+          member.propose(Entry.newBuilder().setBatch(parts.remove()).build().toByteString()));
     }
     while (!entries.isEmpty()) {
       LogPosition _ = await(entries.remove(), "appending");

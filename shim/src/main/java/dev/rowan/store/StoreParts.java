@@ -444,7 +444,7 @@ final class StoreParts {
       for (Change change : changes) {
         if (!change.deletion()) {
           puts++;
-          putBytes += change.kv().getKey().size() + change.kv().getValue().size();
+          putBytes += change.key().size() + change.value().size();
         }
       }
       host.metrics().published(puts, changes.size() - puts, putBytes);

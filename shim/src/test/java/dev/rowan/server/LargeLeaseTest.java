@@ -153,7 +153,7 @@ final class LargeLeaseTest {
   }
 
   @Test
-  void revocationByClientUsesOneRevisionRegardlessOfTheFreeMemory() throws Exception {
+  void revocationByClientUsesOneRevisionAlthoughAnExpiryWouldUseSeveral() throws Exception {
     try (LocalServer server = start(1 << 20)) {
       long revision = attach(server, 3 * PART_KEYS);
 

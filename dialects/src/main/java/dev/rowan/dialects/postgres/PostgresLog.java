@@ -2,6 +2,7 @@ package dev.rowan.dialects.postgres;
 
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.CommitLog.Changes;
+import dev.rowan.dialects.DeletionCost;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
@@ -58,6 +59,12 @@ final class PostgresLog extends ServerLog {
   @Override
   protected ServerBulkLoad fill(Connection connection, Head base) throws SQLException {
     return new PostgresBulkLoad(connection, base, database);
+  }
+
+  /** The keys are copied into an array, which the driver then encodes. */
+  @Override
+  public DeletionCost deletionCost() {
+    return new DeletionCost(230, 2.3);
   }
 
   @Override

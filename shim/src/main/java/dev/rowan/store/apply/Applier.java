@@ -213,7 +213,9 @@ public final class Applier {
   }
 
   private LeaseRevokeResponse revoke(LeaseRevokeRequest request) {
-    revokeLease(leases.require(request.getID()));
+    Lease lease = leases.require(request.getID());
+    pending.reserveDeletion(Keys.of(lease), /* revocation= */ true);
+    revokeLease(lease);
     metricUpdates.add(Metrics::leaseRevoked);
     return LeaseRevokeResponse.newBuilder().setHeader(header()).build();
   }

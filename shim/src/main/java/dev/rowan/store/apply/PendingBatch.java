@@ -1,10 +1,10 @@
 package dev.rowan.store.apply;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
 import dev.rowan.proto.mvccpb.KeyValue;
@@ -37,6 +37,7 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
   private final Lessor leases;
   private final AuthStore auth;
   private final ResponseRows rows;
+  private final DeletionMemory deletions;
   private final Head head;
   private final List<Change> changes = new ArrayList<>();
   private final Map<MetaKey, MetaRow> meta = new LinkedHashMap<>();
@@ -48,12 +49,14 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
 
   private record MetaKey(String bucket, ByteString id) {}
 
-  public PendingBatch(KeyIndex index, MetaState metaState, ValueCache values, Head head) {
+  PendingBatch(
+      KeyIndex index, MetaState metaState, ValueCache values, DeletionMemory deletions, Head head) {
     this.index = index;
     this.metaState = metaState;
     this.leases = metaState.leases();
     this.auth = metaState.auth();
     this.rows = new ResponseRows(values, () -> {});
+    this.deletions = deletions;
     this.head = head;
     this.revision = head.revision();
     this.compactRevision = head.compactRevision();
@@ -91,9 +94,9 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
     return changes;
   }
 
-  /** Returns the approximate size of the rows that have been written and read so far. */
+  /** Returns the approximate size of the rows that have been written, read and deleted so far. */
   public long bytes() {
-    return bytes + rows.bytes();
+    return bytes + rows.bytes() + deletions.bytes();
   }
 
   public boolean isEmpty() {
@@ -168,13 +171,17 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
     add(new Change(id, kv, created ? 0 : previousId));
   }
 
+  /** Reserves the memory for a client's deletion, as {@link DeletionMemory#reserve} describes. */
+  void reserveDeletion(ChangeLimit.Keys keys, boolean revocation) {
+    deletions.reserve(keys, revocation, rows.bytes());
+  }
+
   void delete(KeyEntry before, ByteString keyBytes) {
     long previousId = before.idAt(revision);
     leases.detach(before.leaseId(), keyBytes);
     long id = nextId();
     index.delete(before.key(), id);
-    KeyValue kv = KeyValue.newBuilder().setKey(keyBytes).setModRevision(nextRevision()).build();
-    add(new Change(id, kv, previousId));
+    add(new Change(id, keyBytes, null, previousId));
   }
 
   private long nextId() {
@@ -269,30 +276,27 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
   }
 
   /**
-   * Builds the batch to append to the log.
+   * Builds the batch to append to the log. Its rows are a view of the changes, to save memory.
    *
    * @param timeMillis the timestamp, as defined by {@link Batch}
    */
   public Batch batch(long token, long timeMillis) {
     LeaseRows.renewals(position(), renewed).forEach(this::addMeta);
-    List<LogRow> rows = new ArrayList<>(changes.size());
-    for (Change change : changes) {
-      rows.add(change.row());
-    }
     return new Batch(
         token,
         head.position(),
         head.token(),
         revision,
         compactRevision,
-        rows,
+        Lists.transform(changes, Change::row),
         List.copyOf(meta.values()),
         timeMillis);
   }
 
-  /** Releases the memory that was reserved for the rows that were read. */
+  /** Releases the memory that was reserved for reads and deletions. */
   @Override
   public void close() {
     rows.close();
+    deletions.close();
   }
 }

@@ -36,6 +36,9 @@ public final class ResponseRows implements AutoCloseable {
   /** The heap that a row needs if it has no value and shares its key with the index. */
   private static final long BARE_ROW_BYTES = 96;
 
+  /** The heap that the encoded event of a deletion needs, excluding its key. */
+  private static final long DELETION_EVENT_BYTES = 128;
+
   private final ValueCache values;
   private final Runnable progress;
   private final long bytesMax;
@@ -45,18 +48,18 @@ public final class ResponseRows implements AutoCloseable {
   /** The part of {@link #bytes} that was reserved for rows that haven't been read. */
   private long reservedBytes;
 
-  /** Thrown if there is not enough memory for a response. */
+  /** Thrown if there is not enough memory for a response or a deletion. */
   public static final class NoMemory extends StatusRuntimeException {
     private static final long serialVersionUID = 1;
 
     private final boolean temporary;
 
-    private NoMemory(Status status, boolean temporary) {
+    NoMemory(Status status, boolean temporary) {
       super(status);
       this.temporary = temporary;
     }
 
-    /** Returns whether the response will fit once the other responses have been sent. */
+    /** Returns whether the request will fit once the other responses have been sent. */
     public boolean temporary() {
       return temporary;
     }
@@ -97,6 +100,16 @@ public final class ResponseRows implements AutoCloseable {
   public void reserve(int rows) {
     reservedBytes += rows * BARE_ROW_BYTES;
     count(rows * BARE_ROW_BYTES);
+  }
+
+  /**
+   * Reserves the memory for the events of deletions that have no row to read. Only half of it is
+   * counted, because the limit for events allows for a copy that these events don't need.
+   *
+   * @param keyBytes the total length of the deleted keys
+   */
+  public void reserveDeletions(long deletions, long keyBytes) {
+    count((deletions * DELETION_EVENT_BYTES + keyBytes) / 2);
   }
 
   /** Returns the rows with the given ids, with null for each row that has been pruned. */

@@ -3,6 +3,7 @@ package dev.rowan.store.apply;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.dialects.CommitLog;
+import dev.rowan.dialects.DeletionCost;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
@@ -142,9 +143,14 @@ public final class StoreState {
     return backupNotes;
   }
 
-  /** Starts a batch on top of the published state. */
-  public PendingBatch newBatch() {
-    return new PendingBatch(index, meta, values, head);
+  /**
+   * Starts a batch on top of the published state.
+   *
+   * @param freeBytes the heap that its deletions may use
+   */
+  public PendingBatch newBatch(DeletionCost cost, long freeBytes) {
+    var deletions = new DeletionMemory(cost, values.responses(), freeBytes);
+    return new PendingBatch(index, meta, values, deletions, head);
   }
 
   /** Undoes the changes of a pending batch. */

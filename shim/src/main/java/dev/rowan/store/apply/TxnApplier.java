@@ -1,6 +1,7 @@
 package dev.rowan.store.apply;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
@@ -118,7 +119,7 @@ public final class TxnApplier {
   }
 
   private void checkChangeCount(Keys changes) {
-    // Like etcd, the alarm policy attempts a request regardless of the free memory.
+    // The alarm policy keeps no memory in reserve, so only DeletionMemory considers the free heap.
     long changesMax = quota == null ? changeLimit.max(changes) : changeLimit.fitting(changes);
     if (changes.count() > changesMax) {
       String remedy =
@@ -305,8 +306,10 @@ public final class TxnApplier {
     if (request.getPrevKv()) {
       addRows(entries, response);
     }
+    long keyBytes = entries.stream().mapToLong(entry -> entry.key().length).sum();
+    pending.reserveDeletion(new Keys(entries.size(), keyBytes), /* revocation= */ false);
     for (KeyEntry entry : entries) {
-      pending.delete(entry, range.single() ? request.getKey() : ByteString.copyFrom(entry.key()));
+      pending.delete(entry, UnsafeByteOperations.unsafeWrap(entry.key()));
     }
     return response.setDeleted(entries.size());
   }

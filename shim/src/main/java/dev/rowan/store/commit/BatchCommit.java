@@ -276,7 +276,7 @@ final class BatchCommit {
       throws LogException, InterruptedException {
     grace.extendLeases();
     grace.enterTerm(identity.term());
-    try (PendingBatch pending = state.newBatch()) {
+    try (PendingBatch pending = state.newBatch(revisionLog.deletionCost(), freeBytes())) {
       var limit = new ChangeLimit(memory, state.index().view().bytes().heap());
       Applier applier = new Applier(pending, identity, renewals(), quota, limit);
       List<Runnable> responses = apply(one ? batch.subList(0, 1) : batch, applier, pending);
@@ -300,6 +300,11 @@ final class BatchCommit {
       responses.forEach(Runnable::run);
       applied.clear();
     }
+  }
+
+  private long freeBytes() {
+    long replayBytes = failover == null ? 0 : failover.replayBytes();
+    return memory.bytesUntilExhausted(state.index().view().heapBytesInUse() + replayBytes);
   }
 
   private Applier.Renewals renewals() {
@@ -329,7 +334,7 @@ final class BatchCommit {
       } catch (ResponseRows.NoMemory e) {
         log.atWarn()
             .addKeyValue("error", e.getStatus().getDescription())
-            .log("refused a write whose answer needs too much memory");
+            .log("refused a write that needs too much memory");
         drop(
             batch,
             queued,

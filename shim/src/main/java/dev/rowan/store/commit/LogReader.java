@@ -13,6 +13,7 @@ import dev.rowan.store.apply.Change;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.failover.Failover;
 import dev.rowan.store.host.Host;
+import dev.rowan.store.host.ResponseMemory;
 import dev.rowan.store.index.IndexLoader;
 import dev.rowan.store.index.KeyEntry;
 import java.time.Duration;
@@ -234,7 +235,20 @@ final class LogReader {
     attach();
   }
 
+  /** Applies a page. The value cache makes room for it, because one revision can be very large. */
   private void apply(CommitLog.Changes read) {
+    long keyBytes = read.rows().stream().mapToLong(row -> row.key().size()).sum();
+    long bytes = revisionLog.deletionCost().heapBytes(read.rows().size(), keyBytes);
+    ResponseMemory memory = state.values().responses();
+    var _ = memory.add(bytes);
+    try {
+      publish(read);
+    } finally {
+      var _ = memory.add(-bytes);
+    }
+  }
+
+  private void publish(CommitLog.Changes read) {
     if (read.more()) {
       // The permissions may be stale until the last page, which carries the auth changes.
       state.meta().auth().setBehind(true);

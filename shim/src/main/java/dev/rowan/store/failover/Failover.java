@@ -239,6 +239,11 @@ public final class Failover {
     }
   }
 
+  /** Returns the heap that the replay buffer currently uses. */
+  public long replayBytes() {
+    return buffer == null ? 0 : buffer.bytes();
+  }
+
   /** Records batches that other instances appended. Called before they are published. */
   public void read(Head before, CommitLog.Changes page) {
     apply(page.meta());

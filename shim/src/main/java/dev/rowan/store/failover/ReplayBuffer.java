@@ -65,7 +65,14 @@ final class ReplayBuffer {
       ByteString blob = row.blob();
       size += OBJECT_BYTES + row.id().size() + (blob == null ? 0 : blob.size());
     }
-    entries.addLast(new Entry(span, size, nanos, millis));
+    if (size > bytesMax) {
+      entries.clear();
+      bytes = 0;
+      return;
+    }
+    // The rows may be a view of larger objects.
+    var copy = new BatchRange(span.from(), span.heads(), List.copyOf(span.rows()), span.meta());
+    entries.addLast(new Entry(copy, size, nanos, millis));
     bytes += size;
     while (!entries.isEmpty()
         && (bytes > bytesMax || nanos - entries.getFirst().nanos > ageMaxNanos)) {
@@ -100,6 +107,10 @@ final class ReplayBuffer {
 
   private static List<LogRow> concat(List<LogRow> first, List<LogRow> second) {
     return Stream.concat(first.stream(), second.stream()).toList();
+  }
+
+  long bytes() {
+    return bytes;
   }
 
   private static long bytes(List<LogRow> rows) {

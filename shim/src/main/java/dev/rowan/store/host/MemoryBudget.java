@@ -106,6 +106,14 @@ public record MemoryBudget(
         Math.max(heap / 4, heap - reserved - cache - collectorHeadroom));
   }
 
+  /**
+   * Returns the heap that remains if the cache is empty and the garbage collector has no headroom,
+   * which amounts to a quarter of the usual limit for responses.
+   */
+  public long bytesUntilExhausted(long usedBytes) {
+    return indexBytes + cacheBytes + responseBytes / 4 - usedBytes;
+  }
+
   /** Returns the limit for all responses, given the heap that the index and the cache use. */
   long responseBytesThatFit(long usedBytes) {
     long least = Math.clamp(RESPONSE_BYTES_MIN, responseBytes / 4, responseBytes);

@@ -82,10 +82,15 @@ public final class ResponseMemory {
 
   /** Adds to the memory in use if the total stays within its limit, and returns whether it did. */
   public boolean tryAdd(long bytes) {
+    return tryAdd(bytes, totalBytesMax());
+  }
+
+  /** Like {@link #tryAdd(long)}, with the given limit for the total. */
+  public boolean tryAdd(long bytes, long totalBytesMax) {
     long held;
     do {
       held = heldBytes.get();
-      if (held + bytes > totalBytesMax()) {
+      if (held + bytes > totalBytesMax) {
         return false;
       }
     } while (!heldBytes.compareAndSet(held, held + bytes));

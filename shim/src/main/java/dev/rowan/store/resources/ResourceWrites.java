@@ -69,7 +69,7 @@ public final class ResourceWrites {
       mergeIdleParts();
     }
     for (Change change : changes) {
-      AtomicLong writes = countOf(change.kv().getKey()).writes;
+      AtomicLong writes = countOf(change.key()).writes;
       writes.lazySet(writes.get() + 1);
     }
   }

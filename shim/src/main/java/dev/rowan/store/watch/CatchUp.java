@@ -78,7 +78,14 @@ final class CatchUp implements Runnable {
       while (next <= view.revision() && !watcher.closed() && watcher.stream().ready()) {
         if (unsent == null) {
           long through = Math.min(view.revision(), next + WINDOW_REVISIONS - 1);
-          unsent = MissedEvents.find(view, watcher, next, through, WINDOW_EVENTS);
+          MissedEvents missed =
+              MissedEvents.find(
+                  view, watcher, next, through, WINDOW_EVENTS, () -> cache.admitLarge(this));
+          if (missed.through() < next) {
+            pause();
+            break;
+          }
+          unsent = missed;
         }
         if (!send(unsent)) {
           break;
@@ -100,6 +107,7 @@ final class CatchUp implements Runnable {
       if (unsent != null) {
         cache.keep(watcher, unsent);
       }
+      cache.finished(this);
       onFinished.accept(new Result(next - 1, tooLargeRevision));
     }
   }

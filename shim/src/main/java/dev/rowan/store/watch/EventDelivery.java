@@ -135,7 +135,7 @@ final class EventDelivery {
   private void addToWatchers(Change change, @Nullable KeyValue previous) {
     EncodedChange encoded = new EncodedChange(change, previous);
     synced.forEach(
-        change.kv().getKey(),
+        change.key(),
         watcher -> {
           if (watcher.wants(change) && watcher.nextRevision() <= change.revision()) {
             if (watcher.pending().isEmpty()) {

@@ -1,5 +1,6 @@
 package dev.rowan.store.watch;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RowId;
@@ -11,7 +12,9 @@ import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndexView;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.IntSummaryStatistics;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,15 +48,23 @@ final class MissedEvents {
   /**
    * Finds the events in revisions {@code from} to {@code through}, inclusive. The result ends
    * early, with the revision in which it exceeds {@code eventsMax} events.
+   *
+   * @param mayBeLarge decides whether the search continues once it has more events than the cache
+   *     can keep. Otherwise the result is empty and ends before {@code from}
    */
   static MissedEvents find(
-      KeyIndexView view, Watcher watcher, long from, long through, int eventsMax) {
+      KeyIndexView view,
+      Watcher watcher,
+      long from,
+      long through,
+      int eventsMax,
+      BooleanSupplier mayBeLarge) {
     MissedEvents missed = new MissedEvents(watcher, view.compactRevision(), through);
-    missed.find(view, from, eventsMax);
+    missed.find(view, from, eventsMax, mayBeLarge);
     return missed;
   }
 
-  private void find(KeyIndexView view, long from, int eventsMax) {
+  private void find(KeyIndexView view, long from, int eventsMax, BooleanSupplier mayBeLarge) {
     view.changes(
         watcher.range().from(),
         watcher.range().to(),
@@ -66,6 +77,10 @@ final class MissedEvents {
             // The index is in key order, so earlier revisions can still follow.
             if (found.size() > 2L * Math.max(eventsMax, trimmedSize)) {
               trim(eventsMax);
+            }
+            if (found.size() > UnsentEvents.EVENTS_MAX && !mayBeLarge.getAsBoolean()) {
+              found.clear();
+              through = from - 1;
             }
           }
         });
@@ -178,6 +193,12 @@ final class MissedEvents {
 
   /** Encodes events, or returns null if a compaction has deleted one of their rows. */
   @Nullable List<EncodedEvent> encode(int from, int to, ResponseRows values) throws LogException {
+    IntSummaryStatistics deletedKeys =
+        found.subList(from, to).stream()
+            .filter(change -> change.deletion && !wantsPrevious(change))
+            .mapToInt(change -> change.entry.key().length)
+            .summaryStatistics();
+    values.reserveDeletions(deletedKeys.getCount(), deletedKeys.getSum());
     @Nullable KeyValue[] rows = values.read(ids(from, to));
     return Arrays.asList(rows).contains(null) ? null : encode(from, to, rows);
   }
@@ -186,19 +207,11 @@ final class MissedEvents {
     List<EncodedEvent> events = new ArrayList<>(to - from);
     int next = 0;
     for (Found change : found.subList(from, to)) {
-      KeyValue kv = change.deletion ? tombstone(change) : rows[next++];
+      KeyValue put = change.deletion ? null : rows[next++];
       KeyValue previous = wantsPrevious(change) ? rows[next++] : null;
-      if (kv != null) {
-        events.add(EventEncoder.event(new Change(change.id, kv, change.previousId), previous));
-      }
+      ByteString key = UnsafeByteOperations.unsafeWrap(change.entry.key());
+      events.add(EventEncoder.event(new Change(change.id, key, put, change.previousId), previous));
     }
     return events;
-  }
-
-  private static KeyValue tombstone(Found change) {
-    return KeyValue.newBuilder()
-        .setKey(UnsafeByteOperations.unsafeWrap(change.entry.key()))
-        .setModRevision(RowId.revision(change.id))
-        .build();
   }
 }

@@ -16,6 +16,26 @@ final class UnsentEvents {
   private final Map<Watcher, MissedEvents> byWatcher = new HashMap<>();
   private int events;
 
+  /** The run that may exceed {@link #EVENTS_MAX}, or null. */
+  private @Nullable CatchUp largeRun;
+
+  /**
+   * Returns whether a run may hold more events than the cache does. Only one run at a time may,
+   * until it calls {@link #finished}, because a single revision can have millions of events.
+   */
+  synchronized boolean admitLarge(CatchUp run) {
+    if (largeRun == null) {
+      largeRun = run;
+    }
+    return largeRun == run;
+  }
+
+  synchronized void finished(CatchUp run) {
+    if (largeRun == run) {
+      largeRun = null;
+    }
+  }
+
   /**
    * Caches a watcher's next events, unless that would exceed the limit. The watcher must not
    * already have cached events.

@@ -126,8 +126,8 @@ final class UnsyncedWatchers {
     }
     MissedEvents missed =
         MissedEvents.find(
-            view, watcher, watcher.nextRevision(), view.revision(), INLINE_EVENTS_MAX);
-    if (missed.size() > INLINE_EVENTS_MAX) {
+            view, watcher, watcher.nextRevision(), view.revision(), INLINE_EVENTS_MAX, () -> false);
+    if (missed.size() > INLINE_EVENTS_MAX || missed.through() < view.revision()) {
       return false;
     }
     List<EncodedEvent> events = missed.encodeCached(0, missed.size(), store.values());
@@ -182,7 +182,7 @@ final class UnsyncedWatchers {
   private void cancelAsTooLarge(Watcher watcher, long revision) {
     log.atWarn()
         .addKeyValue("revision", revision)
-        .log("ended a watcher: the previous values of a revision need too much memory");
+        .log("ended a watcher: the events of a revision need too much memory");
     remove(watcher);
     watcher.stream().cancel(watcher, store.identity().header(0), revision + 1, TOO_LARGE);
   }

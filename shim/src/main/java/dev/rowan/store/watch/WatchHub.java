@@ -142,7 +142,7 @@ public final class WatchHub implements CommitListener, AutoCloseable {
   public void committed(KeyIndexView view, List<Change> changes) {
     long bytes = 0;
     for (Change change : changes) {
-      bytes += CHANGE_BYTES + change.kv().getKey().size() + change.kv().getValue().size();
+      bytes += CHANGE_BYTES + change.key().size() + change.value().size();
     }
     if (queuedBytes.get() + bytes > queuedBytesMax) {
       reloaded(view);

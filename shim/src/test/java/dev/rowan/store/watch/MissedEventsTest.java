@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -37,14 +38,18 @@ class MissedEventsTest {
     for (long next = 1; next <= LAST_REVISION; ) {
       MissedEvents missed =
           MissedEvents.find(
-              index.view(), UnsentEventsTest.watcher(), next, LAST_REVISION, eventsMax);
+              index.view(),
+              UnsentEventsTest.watcher(),
+              next,
+              LAST_REVISION,
+              eventsMax,
+              () -> false);
       List<Long> revisions =
           IntStream.rangeClosed(1, missed.size()).mapToObj(missed::revisionBefore).toList();
       assertThat(revisions)
           .filteredOn(each -> each != missed.through())
           .hasSizeLessThanOrEqualTo(eventsMax);
       if (missed.size() <= eventsMax) {
-        // The hub relies on this when it marks a watcher as synced.
         assertThat(missed.through()).isEqualTo(LAST_REVISION);
       }
       found.addAll(revisions);
@@ -52,5 +57,24 @@ class MissedEventsTest {
     }
 
     assertThat(found).isEqualTo(written);
+  }
+
+  @Test
+  void searchOfLargeRevisionCoversNothingUnlessItIsAdmitted() {
+    KeyIndex index = new KeyIndex();
+    int events = 3 * UnsentEvents.EVENTS_MAX;
+    for (int sub = 0; sub < events; sub++) {
+      index.put(Ints.toByteArray(sub), RowId.of(2, sub), 0, 0);
+    }
+    index.publish(2, -1, 1);
+    Watcher watcher = UnsentEventsTest.watcher();
+
+    MissedEvents refused = MissedEvents.find(index.view(), watcher, 2, 2, 10, () -> false);
+    MissedEvents admitted = MissedEvents.find(index.view(), watcher, 2, 2, 10, () -> true);
+
+    assertThat(refused.size()).isZero();
+    assertThat(refused.through()).isOne();
+    assertThat(admitted.size()).isEqualTo(events);
+    assertThat(admitted.through()).isEqualTo(2);
   }
 }

@@ -19,8 +19,10 @@ class UnsentEventsTest {
     Watcher first = watcher();
     Watcher second = watcher();
     MissedEvents all =
-        MissedEvents.find(index.view(), first, 1, UnsentEvents.EVENTS_MAX, Integer.MAX_VALUE);
-    MissedEvents one = MissedEvents.find(index.view(), second, 1, 1, Integer.MAX_VALUE);
+        MissedEvents.find(
+            index.view(), first, 1, UnsentEvents.EVENTS_MAX, Integer.MAX_VALUE, () -> false);
+    MissedEvents one =
+        MissedEvents.find(index.view(), second, 1, 1, Integer.MAX_VALUE, () -> false);
     UnsentEvents unsent = new UnsentEvents();
 
     unsent.keep(first, all);

@@ -1,0 +1,146 @@
+package dev.rowan.it.hostile;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.harness.MariaDbServer;
+import dev.rowan.harness.PostgresServer;
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Client;
+import dev.rowan.it.Rowan;
+import dev.rowan.it.Server;
+import dev.rowan.it.WatchSession;
+import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
+import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
+import dev.rowan.proto.etcdserverpb.PutRequest;
+import dev.rowan.proto.etcdserverpb.RangeRequest;
+import dev.rowan.proto.etcdserverpb.RequestOp;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests deletions at and beyond the limit of the heap, with the default profile and policy. */
+@Suite.Databases
+final class LargeDeletionIT {
+  private static final int HEAP_MIB = 128;
+  private static final int KEYS = 450_000;
+  private static final int TXN_PUTS = 2_000;
+  private static final String[] FLAGS = {"--max-txn-ops=" + TXN_PUTS, "--election-timeout=5000"};
+  private static final String TOO_LARGE = "INVALID_ARGUMENT: etcdserver: request is too large";
+  private static final Pattern ROOM = Pattern.compile("room to delete (\\d+) keys");
+
+  private final List<Server> servers = new ArrayList<>();
+  private final List<Client> clients = new ArrayList<>();
+
+  @AfterEach
+  void stop() {
+    clients.forEach(Client::close);
+    servers.forEach(Server::close);
+  }
+
+  /** Starts the servers, and returns a client of the first. */
+  private Client start(String mode) {
+    switch (mode) {
+      case "sqlite" -> servers.add(Rowan.withHeap(HEAP_MIB, FLAGS));
+      case "postgres" -> startInstances(PostgresServer.shared().newDatabase());
+      case "mariadb" -> startInstances(MariaDbServer.shared().newDatabase());
+      default -> servers.addAll(Rowan.quorumWithHeap(3, HEAP_MIB, FLAGS));
+    }
+    servers.forEach(server -> clients.add(server.client()));
+    return clients.getFirst();
+  }
+
+  private void startInstances(String endpoint) {
+    servers.add(Rowan.overWithHeap(endpoint, HEAP_MIB, FLAGS));
+    servers.add(Rowan.overWithHeap(endpoint, HEAP_MIB, FLAGS));
+  }
+
+  private static ByteString key(int number) {
+    return ByteString.copyFromUtf8("/k/%09d".formatted(number));
+  }
+
+  private static void fill(Client client, int keys, long leaseId) {
+    for (int first = 0; first < keys; first += TXN_PUTS) {
+      var txn = TxnRequest.newBuilder();
+      for (int i = first; i < first + TXN_PUTS; i++) {
+        var put = PutRequest.newBuilder().setKey(key(i)).setLease(leaseId);
+        txn.addSuccess(RequestOp.newBuilder().setRequestPut(put));
+      }
+      var _ = client.kv().txn(txn.build());
+    }
+  }
+
+  private static DeleteRangeRequest firstKeys(int keys) {
+    return DeleteRangeRequest.newBuilder().setKey(key(0)).setRangeEnd(key(keys)).build();
+  }
+
+  private static long count(Client client) {
+    var all = RangeRequest.newBuilder().setKey(key(0)).setRangeEnd(key(KEYS)).setCountOnly(true);
+    return client.kv().range(all.build()).getCount();
+  }
+
+  private int loggedLimit() {
+    Matcher room =
+        ROOM.matcher(servers.stream().map(each -> each.process().log()).toList().toString());
+    assertThat(room.find()).isTrue();
+    return Integer.parseInt(room.group(1));
+  }
+
+  private WatchSession watch(int number) {
+    WatchSession watch = clients.get(number % clients.size()).watch();
+    watch.create(WatchCreateRequest.newBuilder().setKey(key(0)).setRangeEnd(key(KEYS)));
+    assertThat(watch.response().getCreated()).isTrue();
+    return watch;
+  }
+
+  /**
+   * Tests both sides of the limit.
+   *
+   * @param fatalKeys a number of keys whose deletion makes commit 24aedb0e exit with this heap
+   */
+  @ParameterizedTest
+  @CsvSource({"sqlite, 280000", "postgres, 210000", "mariadb, 150000", "quorum, 145000"})
+  void deletionIsRefusedOnlyIfItExceedsTheHeap(String mode, int fatalKeys) {
+    Client client = start(mode);
+    fill(client, KEYS, 0);
+
+    assertThatThrownBy(() -> client.kv().deleteRange(firstKeys(KEYS))).hasMessage(TOO_LARGE);
+    assertThat(count(client)).isEqualTo(KEYS);
+    int limit = loggedLimit();
+    assertThat(limit).isGreaterThanOrEqualTo(fatalKeys);
+
+    List<WatchSession> watches = List.of(watch(0), watch(1), watch(2));
+    assertThat(client.kv().deleteRange(firstKeys(limit)).getDeleted()).isEqualTo(limit);
+
+    for (WatchSession watch : watches) {
+      assertThat(watch.response().getEventsCount()).isEqualTo(limit);
+    }
+    assertThat(clients).allSatisfy(each -> assertThat(count(each)).isEqualTo(KEYS - limit));
+  }
+
+  @Test
+  void leaseThatExceedsTheHeapCanBeRevokedAfterSomeOfItsKeysAreDeleted() {
+    Client client = start("sqlite");
+    var _ = client.lease().leaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(3600).build());
+    fill(client, KEYS, 7);
+    var revocation = LeaseRevokeRequest.newBuilder().setID(7).build();
+
+    assertThatThrownBy(() -> client.lease().leaseRevoke(revocation)).hasMessage(TOO_LARGE);
+    assertThat(count(client)).isEqualTo(KEYS);
+
+    for (int keys = 50_000; keys <= 300_000; keys += 50_000) {
+      var _ = client.kv().deleteRange(firstKeys(keys));
+    }
+    var _ = client.lease().leaseRevoke(revocation);
+    assertThat(count(client)).isZero();
+  }
+}
