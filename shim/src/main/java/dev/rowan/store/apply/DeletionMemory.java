@@ -37,7 +37,7 @@ final class DeletionMemory implements AutoCloseable {
   void reserve(Keys keys, boolean revocation, long responseBytes) {
     long more = (revocation ? cost.ofRevocation() : cost).heapBytes(keys.count(), keys.bytes());
     long total = bytes + more;
-    if (total <= ALWAYS_ALLOWED_BYTES) {
+    if (total <= ALWAYS_ALLOWED_BYTES || more == 0) {
       var _ = memory.add(more);
     } else if (total + responseBytes > freeBytes) {
       long left = Math.max(ALWAYS_ALLOWED_BYTES, freeBytes - responseBytes) - bytes;

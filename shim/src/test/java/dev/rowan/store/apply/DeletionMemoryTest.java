@@ -64,6 +64,15 @@ class DeletionMemoryTest {
   }
 
   @Test
+  void emptyDeletionIsAllowedAfterLargeOne() {
+    deletions.reserve(keys(90_000), false, 0);
+
+    deletions.reserve(keys(0), false, 1);
+
+    assertThat(deletions.bytes()).isEqualTo(FREE_BYTES);
+  }
+
+  @Test
   void smallDeletionIsAllowedWithoutFreeMemory() {
     var exhausted = new DeletionMemory(COST, memory, -1);
 
