@@ -109,7 +109,7 @@ public interface CommitLog {
    * from which a backup reads the keys again.
    */
   default DeletionCost deletionCost() {
-    return new DeletionCost(190, 1);
+    return new DeletionCost(190, 1, 0);
   }
 
   /** Returns the number of threads that may read rows concurrently without delaying an append. */

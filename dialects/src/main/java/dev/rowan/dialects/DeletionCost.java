@@ -8,15 +8,17 @@ package dev.rowan.dialects;
  * @param rowBytes the heap for each deleted key, regardless of its length
  * @param keyCopies the number of copies of each key besides the one in the index, including a
  *     safety margin
+ * @param revokedKeyCopies the same for a lease's revocation, which has less room for a margin,
+ *     because released versions need one copy fewer for it
  */
-public record DeletionCost(int rowBytes, double keyCopies) {
+public record DeletionCost(int rowBytes, double keyCopies, double revokedKeyCopies) {
   /** Returns the heap for deleting this many keys, whose total length is {@code keyBytes}. */
   public long heapBytes(long keys, long keyBytes) {
     return keys * rowBytes + (long) (keyBytes * keyCopies);
   }
 
-  /** Returns the cost of revoking a lease, which already has one copy of each key. */
+  /** Returns the cost of revoking a lease. */
   public DeletionCost ofRevocation() {
-    return new DeletionCost(rowBytes, keyCopies - 1);
+    return new DeletionCost(rowBytes, revokedKeyCopies, revokedKeyCopies);
   }
 }

@@ -143,7 +143,7 @@ public final class QuorumLog implements SharedLog {
   /** A member holds the batch both as entries of the Raft log and as decoded rows. */
   @Override
   public DeletionCost deletionCost() {
-    return new DeletionCost(370, 2);
+    return new DeletionCost(370, 2, 2);
   }
 
   @Override

@@ -72,7 +72,7 @@ final class MysqlLog extends ServerLog {
   /** The parameters of all packets are collected before the first one is sent. */
   @Override
   public DeletionCost deletionCost() {
-    return new DeletionCost(320, 1);
+    return new DeletionCost(320, 1, 1);
   }
 
   @Override

@@ -61,10 +61,10 @@ final class PostgresLog extends ServerLog {
     return new PostgresBulkLoad(connection, base, database);
   }
 
-  /** The keys are copied into an array, which the driver then encodes. */
+  /** The driver encodes all keys in one array, which needs contiguous memory. */
   @Override
   public DeletionCost deletionCost() {
-    return new DeletionCost(230, 2.3);
+    return new DeletionCost(230, 2.3, 1.5);
   }
 
   @Override

@@ -88,7 +88,7 @@ final class PostgresParameters {
     byte[] @Nullable [] elements = new byte[rows.size()][];
     for (int i = 0; i < elements.length; i++) {
       ByteString content = column.apply(rows.get(i));
-      elements[i] = content == null ? null : content.toByteArray();
+      elements[i] = content == null ? null : BackingArray.of(content);
     }
     values.add(new TypedArray("bytea", elements));
     return this;

@@ -2,12 +2,14 @@ package dev.rowan.it.hostile;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
+import dev.rowan.it.LeaseSession;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.WatchSession;
@@ -40,6 +42,7 @@ final class LargeDeletionIT {
 
   private final List<Server> servers = new ArrayList<>();
   private final List<Client> clients = new ArrayList<>();
+  private String keySuffix = "";
 
   @AfterEach
   void stop() {
@@ -64,26 +67,33 @@ final class LargeDeletionIT {
     servers.add(Rowan.overWithHeap(endpoint, HEAP_MIB, FLAGS));
   }
 
-  private static ByteString key(int number) {
-    return ByteString.copyFromUtf8("/k/%09d".formatted(number));
+  private ByteString key(int number) {
+    return ByteString.copyFromUtf8("/k/%09d".formatted(number) + keySuffix);
   }
 
-  private static void fill(Client client, int keys, long leaseId) {
-    for (int first = 0; first < keys; first += TXN_PUTS) {
-      var txn = TxnRequest.newBuilder();
-      for (int i = first; i < first + TXN_PUTS; i++) {
-        var put = PutRequest.newBuilder().setKey(key(i)).setLease(leaseId);
-        txn.addSuccess(RequestOp.newBuilder().setRequestPut(put));
+  /** Writes keys, and renews their lease until the last one is written. */
+  private void fill(Client client, int keys, long leaseId) {
+    try (LeaseSession renewals = client.keepAlive()) {
+      for (int first = 0; first < keys; first += TXN_PUTS) {
+        var txn = TxnRequest.newBuilder();
+        for (int i = first; i < first + TXN_PUTS; i++) {
+          var put = PutRequest.newBuilder().setKey(key(i)).setLease(leaseId);
+          txn.addSuccess(RequestOp.newBuilder().setRequestPut(put));
+        }
+        var _ = client.kv().txn(txn.build());
+        if (leaseId != 0) {
+          renewals.renew(leaseId);
+          var _ = renewals.next();
+        }
       }
-      var _ = client.kv().txn(txn.build());
     }
   }
 
-  private static DeleteRangeRequest firstKeys(int keys) {
+  private DeleteRangeRequest firstKeys(int keys) {
     return DeleteRangeRequest.newBuilder().setKey(key(0)).setRangeEnd(key(keys)).build();
   }
 
-  private static long count(Client client) {
+  private long count(Client client) {
     var all = RangeRequest.newBuilder().setKey(key(0)).setRangeEnd(key(KEYS)).setCountOnly(true);
     return client.kv().range(all.build()).getCount();
   }
@@ -125,6 +135,28 @@ final class LargeDeletionIT {
       assertThat(watch.response().getEventsCount()).isEqualTo(limit);
     }
     assertThat(clients).allSatisfy(each -> assertThat(count(each)).isEqualTo(KEYS - limit));
+  }
+
+  /** Deletes keys in small steps, so that the first accepted revocation is close to the limit. */
+  @ParameterizedTest
+  @CsvSource({"postgres, 44000", "mariadb, 62000", "quorum, 44000"})
+  void largestAcceptedRevocationOfLongKeysSucceeds(String mode, int keys) {
+    keySuffix = "x".repeat(600);
+    Client client = start(mode);
+    var _ = client.lease().leaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(3600).build());
+    fill(client, keys, 7);
+    var revocation = LeaseRevokeRequest.newBuilder().setID(7).build();
+
+    int deleted = 0;
+    Throwable refusal;
+    while ((refusal = catchThrowable(() -> client.lease().leaseRevoke(revocation))) != null) {
+      assertThat(refusal).hasMessage(TOO_LARGE);
+      deleted += keys / 100;
+      var _ = client.kv().deleteRange(firstKeys(deleted));
+    }
+
+    assertThat(deleted).isBetween(1, keys / 2);
+    assertThat(clients).allSatisfy(each -> assertThat(count(each)).isZero());
   }
 
   @Test

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class DeletionMemoryTest {
   /** With keys of 100 bytes, a deletion needs 1,000 bytes for each, and a revocation 900. */
-  private static final DeletionCost COST = new DeletionCost(800, 2);
+  private static final DeletionCost COST = new DeletionCost(800, 2, 1);
 
   private static final long FREE_BYTES = 90_000_000;
 
@@ -48,7 +48,7 @@ class DeletionMemoryTest {
   }
 
   @Test
-  void revocationReusesTheKeysOfTheLease() {
+  void revocationHasItsOwnCost() {
     deletions.reserve(keys(100_000), true, 0);
 
     assertThat(deletions.bytes()).isEqualTo(FREE_BYTES);
