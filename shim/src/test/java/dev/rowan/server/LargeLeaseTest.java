@@ -85,7 +85,7 @@ final class LargeLeaseTest {
   }
 
   @Test
-  void leaseThatFitsInTheMemoryOfResponsesExpiresInOneRevision() throws Exception {
+  void leaseThatFitsInTheFreeMemoryExpiresInOneRevision() throws Exception {
     try (LocalServer server = start(8 << 20)) {
       long revision = attach(server, 3 * PART_KEYS);
 
@@ -124,6 +124,23 @@ final class LargeLeaseTest {
       var _ = submit(server, alarm(AlarmAction.DEACTIVATE)).join();
 
       await().until(() -> keys(server) == 0);
+    }
+  }
+
+  @Test
+  void partlyDeletedLeaseContinuesInPartsAlthoughTheRestWouldFit() throws Exception {
+    long revision;
+    try (LocalServer server = start(1 << 20)) {
+      revision = attach(server, 4 * PART_KEYS);
+      var _ = submit(server, EXPIRE);
+      var _ = submit(server, alarm(AlarmAction.ACTIVATE)).join();
+    }
+
+    try (LocalServer server = start(64 << 20)) {
+      var _ = submit(server, alarm(AlarmAction.DEACTIVATE)).join();
+
+      await().until(() -> keys(server) == 0);
+      assertThat(server.store().view().revision()).isEqualTo(revision + 4);
     }
   }
 

@@ -3,6 +3,7 @@ package dev.rowan.it.hostile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.harness.MariaDbServer;
@@ -21,6 +22,7 @@ import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -157,6 +159,21 @@ final class LargeDeletionIT {
 
     assertThat(deleted).isBetween(1, keys / 2);
     assertThat(clients).allSatisfy(each -> assertThat(count(each)).isZero());
+  }
+
+  /** Commit 24aedb0e expires such a lease in one revision, as etcd does. */
+  @ParameterizedTest
+  @CsvSource({"sqlite, 200000", "postgres, 110000", "mariadb, 110000", "quorum, 110000"})
+  void leaseThatFitsInTheHeapExpiresInOneRevision(String mode, int keys) {
+    Client client = start(mode);
+    var _ = client.lease().leaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(10).build());
+    fill(client, keys, 7);
+
+    WatchSession watch = watch(1);
+
+    await().atMost(Duration.ofMinutes(1)).until(() -> count(client) < keys);
+    assertThat(count(client)).isZero();
+    assertThat(watch.response().getEventsCount()).isEqualTo(keys);
   }
 
   @Test

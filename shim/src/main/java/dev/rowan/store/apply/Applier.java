@@ -239,11 +239,14 @@ public final class Applier {
    */
   private boolean revokeExpired(Lease lease) {
     Keys keys = Keys.of(lease);
-    if (changeLimit.allowsExpiry(keys)) {
+    long fitting = changeLimit.fitting(keys);
+    // Only a revocation that can still be atomic is worth taking the memory of the cache.
+    boolean whole = lease.ttlSeconds() != Lessor.EXPIRED_TTL_SECONDS;
+    if (keys.count() <= fitting || (whole && pending.tryReserveExpiry(keys))) {
       revokeLease(lease);
       return true;
     }
-    deleteFirstKeys(lease, (int) Math.min(EXPIRY_PART_KEYS_MAX, changeLimit.fitting(keys)));
+    deleteFirstKeys(lease, (int) Math.min(EXPIRY_PART_KEYS_MAX, fitting));
     leases.set(lease.id(), Lessor.EXPIRED_TTL_SECONDS);
     store(lease.id(), Lessor.EXPIRED_TTL_SECONDS);
     return false;

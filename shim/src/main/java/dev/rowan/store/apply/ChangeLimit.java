@@ -32,11 +32,6 @@ public record ChangeLimit(MemoryBudget memory, long indexUsedBytes) {
     return memory.changesThatFit(indexUsedBytes, keys.averageBytes());
   }
 
-  /** Returns whether the keys of an expired lease can all be deleted in one commit. */
-  boolean allowsExpiry(Keys keys) {
-    return keys.count() <= memory.expiringKeysMax(indexUsedBytes, keys.averageBytes());
-  }
-
   /** Returns how many keys of this length can be changed at most, however much memory is free. */
   long max(Keys keys) {
     return MemoryBudget.changesMax(keys.averageBytes());

@@ -15,6 +15,12 @@ final class DeletionMemory implements AutoCloseable {
   /** Deletions up to this size are never rejected, so that a full store can be cleaned up. */
   private static final long ALWAYS_ALLOWED_BYTES = 8L << 20;
 
+  /**
+   * The share of the free heap that an expiry may use. It leaves a margin, because an expiry that
+   * exhausted the heap would recur after every restart.
+   */
+  private static final double EXPIRY_SHARE = 0.85;
+
   private final DeletionCost cost;
   private final ResponseMemory memory;
   private final long freeBytes;
@@ -49,6 +55,16 @@ final class DeletionMemory implements AutoCloseable {
       throw new NoMemory(EtcdError.TOO_MANY_REQUESTS.status(), true);
     }
     bytes = total;
+  }
+
+  /** Reserves the memory for revoking an expired lease, and returns whether it was free. */
+  boolean tryReserveExpiry(Keys keys) {
+    long more = cost.heapBytes(keys.count(), keys.bytes());
+    boolean free = memory.tryAdd(more, (long) (freeBytes * EXPIRY_SHARE));
+    if (free) {
+      bytes += more;
+    }
+    return free;
   }
 
   /** Returns the memory that has been reserved. */

@@ -176,6 +176,11 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
     deletions.reserve(keys, revocation, rows.bytes());
   }
 
+  /** Reserves the memory for revoking an expired lease, and returns whether it was free. */
+  boolean tryReserveExpiry(ChangeLimit.Keys keys) {
+    return deletions.tryReserveExpiry(keys);
+  }
+
   void delete(KeyEntry before, ByteString keyBytes) {
     long previousId = before.idAt(revision);
     leases.detach(before.leaseId(), keyBytes);

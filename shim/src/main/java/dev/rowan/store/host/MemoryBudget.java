@@ -154,19 +154,6 @@ public record MemoryBudget(
     return Math.min(Math.max(fitting, CHANGES_ALWAYS_ALLOWED), changesMax(keyBytes));
   }
 
-  /**
-   * Returns the number of keys that an expired lease can have and still be revoked in one commit.
-   * Exceeding it costs the revocation its atomicity, so this limit also claims the heap that is
-   * normally left for responses.
-   *
-   * @param keyBytes the average length of the keys
-   */
-  public long expiringKeysMax(long indexUsedBytes, long keyBytes) {
-    long usedBytes = indexUsedBytes + cacheBytes;
-    long freeBytes = Math.max(bytesLeft(usedBytes), responseBytesThatFit(usedBytes));
-    return Math.max(freeBytes / changeBytes(keyBytes), changesThatFit(indexUsedBytes, keyBytes));
-  }
-
   private static long changeBytes(long keyBytes) {
     return CHANGE_BYTES + KEY_COPIES * Math.max(0, keyBytes - SHORT_KEY_BYTES);
   }

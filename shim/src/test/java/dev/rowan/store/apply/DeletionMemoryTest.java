@@ -64,6 +64,18 @@ class DeletionMemoryTest {
   }
 
   @Test
+  void expiryLeavesRoomForOtherResponsesAndForAMargin() {
+    var _ = memory.add(1_000);
+
+    assertThat(deletions.tryReserveExpiry(keys(76_500))).isFalse();
+    assertThat(deletions.tryReserveExpiry(keys(76_499))).isTrue();
+    assertThat(memory.add(0)).isEqualTo(76_500_000);
+
+    deletions.close();
+    assertThat(memory.add(0)).isEqualTo(1_000);
+  }
+
+  @Test
   void emptyDeletionIsAllowedAfterLargeOne() {
     deletions.reserve(keys(90_000), false, 0);
 
