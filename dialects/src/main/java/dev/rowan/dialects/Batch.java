@@ -47,4 +47,13 @@ public record Batch(
       List<MetaRow> meta) {
     this(token, expectedPosition, expectedToken, revision, compactRevision, rows, meta, 0);
   }
+
+  /** Returns the number of keys and meta rows that the batch deletes. */
+  public long deletions() {
+    long deletions = 0;
+    for (LogRow row : rows) {
+      deletions += row.deleted() ? 1 : 0;
+    }
+    return deletions + meta.stream().filter(row -> row.blob() == null).count();
+  }
 }

@@ -198,7 +198,10 @@ final class MysqlAppend {
     try {
       packets.sendAllButTheLast(connection);
     } catch (SQLException e) {
-      return rejected(e, database.errors().translate(e, operation));
+      LogException failure = database.errors().translateAppend(e, operation);
+      // The outcome is known, because only the last packet commits.
+      boolean unknown = failure instanceof LogException.UnknownOutcome;
+      return rejected(e, unknown ? database.errors().translate(e, operation) : failure);
     }
     try {
       packets.sendTheLast(connection);

@@ -13,7 +13,9 @@ final class MysqlErrors implements ServerErrors {
   static final int NULL_REFUSED = 1048;
   private static final int TABLE_MISSING = 1146;
   private static final int PACKET_TOO_LARGE = 1153;
+  private static final int BINLOG_CACHE_FULL = 1197;
   private static final int LOCK_WAIT_TIMEOUT = 1205;
+  private static final int TRANSACTION_TOO_LARGE = 8004;
   private static final int ENTRY_TOO_LARGE = 8025;
 
   /** Matches the file system error ENOSPC as it appears in the servers' messages. */
@@ -57,7 +59,8 @@ final class MysqlErrors implements ServerErrors {
   @Override
   public LogException translateAppend(SQLException e, String doing) {
     return switch (code(e)) {
-      case PACKET_TOO_LARGE, ENTRY_TOO_LARGE -> new LogException.Rejected(message(e, doing), e);
+      case PACKET_TOO_LARGE, BINLOG_CACHE_FULL, TRANSACTION_TOO_LARGE, ENTRY_TOO_LARGE ->
+          new LogException.Rejected(message(e, doing), e);
       default ->
           isDefiniteRejection(e)
               ? translate(e, doing)
@@ -74,7 +77,7 @@ final class MysqlErrors implements ServerErrors {
         switch (code(e)) {
           case 3100 -> "group_replication_transaction_size_limit, or has the primary changed";
           case PACKET_TOO_LARGE -> "max_allowed_packet";
-          case 8004 -> "TiDB's txn-total-size-limit";
+          case TRANSACTION_TOO_LARGE -> "TiDB's txn-total-size-limit";
           case ENTRY_TOO_LARGE -> "TiDB's txn-entry-size-limit";
           default -> "";
         };
@@ -88,8 +91,8 @@ final class MysqlErrors implements ServerErrors {
    */
   private boolean isDefiniteRejection(SQLException e) {
     return switch (code(e)) {
-      // These codes mean a file system error, or a limit on connections, memory or transactions.
-      case 3, 1026, 1030, 1040, 1041, 1197, 1203, 4151, 8004 -> true;
+      // These codes mean a file system error, or a limit on connections or memory.
+      case 3, 1026, 1030, 1040, 1041, 1203, 4151 -> true;
       default ->
           isRetryable(e)
               || isReadOnly(e)

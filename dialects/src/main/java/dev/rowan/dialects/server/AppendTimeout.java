@@ -2,7 +2,6 @@ package dev.rowan.dialects.server;
 
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogRow;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import org.slf4j.Logger;
@@ -43,15 +42,7 @@ public final class AppendTimeout {
    * timeouts.
    */
   public static boolean isLarge(Batch batch) {
-    return deletions(batch) >= DELETIONS_MIN;
-  }
-
-  private static long deletions(Batch batch) {
-    long deletions = 0;
-    for (LogRow row : batch.rows()) {
-      deletions += row.deleted() ? 1 : 0;
-    }
-    return deletions + batch.meta().stream().filter(row -> row.blob() == null).count();
+    return batch.deletions() >= DELETIONS_MIN;
   }
 
   /**
@@ -60,7 +51,7 @@ public final class AppendTimeout {
    * @param usualMillis the timeout for other batches, or 0 for no timeout
    */
   int limitMillis(Batch batch, int usualMillis) {
-    long extra = Math.min(EXTRA_TIME_MAX.toMillis(), deletions(batch) * PER_DELETION.toMillis());
+    long extra = Math.min(EXTRA_TIME_MAX.toMillis(), batch.deletions() * PER_DELETION.toMillis());
     return usualMillis == 0
         ? 0
         : Math.clamp((usualMillis + extra) << doublings, 1, Integer.MAX_VALUE);
@@ -80,8 +71,8 @@ public final class AppendTimeout {
     if (cause != null && doublings < DOUBLINGS_MAX) {
       doublings++;
       LOG.atWarn()
-          .addKeyValue("deletions", deletions(batch))
-          .log("a large deletion timed out in the database; retrying with twice the " + "timeout");
+          .addKeyValue("deletions", batch.deletions())
+          .log("a large deletion timed out in the database; retrying with twice the timeout");
     }
   }
 }

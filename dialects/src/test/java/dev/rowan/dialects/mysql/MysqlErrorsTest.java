@@ -66,6 +66,13 @@ final class MysqlErrorsTest {
     assertThat(ERRORS.translateAppend(e, "appending")).isInstanceOf(LogException.Full.class);
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1153, 1197, 8004, 8025})
+  void appendAboveSizeLimitIsReportedAsRejected(int code) {
+    assertThat(ERRORS.translateAppend(serverError(code), "appending"))
+        .isInstanceOf(LogException.Rejected.class);
+  }
+
   @Test
   void errorMessageMentionsTransactionSizeLimit() {
     assertThat(ERRORS.translateAppend(serverError(3100), "appending"))

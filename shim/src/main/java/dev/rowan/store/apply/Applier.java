@@ -231,25 +231,31 @@ public final class Applier {
   }
 
   /**
-   * Revokes an expired lease, or deletes only some of its keys if all of them would exhaust the
-   * heap, which would recur after every restart. The lease is then stored as expired, so that no
-   * client can renew it with keys missing, and later checks delete the rest.
+   * Revokes an expired lease, or deletes only some of its keys if all of them are too many for the
+   * heap or the database, because that failure would recur after every restart. The lease is then
+   * stored as expired, so that no client can renew it with keys missing, and later checks delete
+   * the rest.
    *
    * @return whether the lease was revoked
    */
   private boolean revokeExpired(Lease lease) {
     Keys keys = Keys.of(lease);
-    long fitting = changeLimit.fitting(keys);
-    // Only a revocation that can still be atomic is worth taking the memory of the cache.
-    boolean whole = lease.ttlSeconds() != Lessor.EXPIRED_TTL_SECONDS;
-    if (keys.count() <= fitting || (whole && pending.tryReserveExpiry(keys))) {
+    int partKeys = (int) Math.min(EXPIRY_PART_KEYS_MAX, changeLimit.expiring(keys));
+    if (keys.count() <= partKeys || tryReserveAtomicExpiry(lease, keys)) {
       revokeLease(lease);
       return true;
     }
-    deleteFirstKeys(lease, (int) Math.min(EXPIRY_PART_KEYS_MAX, fitting));
+    deleteFirstKeys(lease, partKeys);
     leases.set(lease.id(), Lessor.EXPIRED_TTL_SECONDS);
     store(lease.id(), Lessor.EXPIRED_TTL_SECONDS);
     return false;
+  }
+
+  /** Only a lease that still has all its keys is worth a large transaction. */
+  private boolean tryReserveAtomicExpiry(Lease lease, Keys keys) {
+    return lease.ttlSeconds() != Lessor.EXPIRED_TTL_SECONDS
+        && keys.count() <= changeLimit.expiryKeysMax()
+        && (keys.count() <= changeLimit.fitting(keys) || pending.tryReserveExpiry(keys));
   }
 
   private void deleteFirstKeys(Lease lease, int count) {
@@ -341,7 +347,7 @@ public final class Applier {
     Keys keys = Keys.NONE;
     for (int i = 0; i < ended.size(); i++) {
       keys = keys.plus(ended.get(i).keys().size(), ended.get(i).keyBytes());
-      if (i > 0 && keys.count() > changeLimit.fitting(keys)) {
+      if (i > 0 && keys.count() > changeLimit.expiring(keys)) {
         return ended.subList(0, i);
       }
     }

@@ -5,11 +5,12 @@ import dev.rowan.store.lease.Lessor.Lease;
 
 /**
  * The number of keys that one commit can change without exhausting the heap, which depends on their
- * length.
+ * length, or exceeding the database's limit for a transaction.
  *
  * @param indexUsedBytes the heap that the key index used before the commit
+ * @param expiryKeysMax the number of keys that an expiry may delete in one database transaction
  */
-public record ChangeLimit(MemoryBudget memory, long indexUsedBytes) {
+public record ChangeLimit(MemoryBudget memory, long indexUsedBytes, long expiryKeysMax) {
   /** A number of changed keys, and their total length in bytes. */
   record Keys(long count, long bytes) {
     static final Keys NONE = new Keys(0, 0);
@@ -30,6 +31,11 @@ public record ChangeLimit(MemoryBudget memory, long indexUsedBytes) {
   /** Returns how many keys of this length can be changed in the memory that is free. */
   long fitting(Keys keys) {
     return memory.changesThatFit(indexUsedBytes, keys.averageBytes());
+  }
+
+  /** Returns how many keys of this length can expire in one commit in the memory that is free. */
+  long expiring(Keys keys) {
+    return Math.min(fitting(keys), expiryKeysMax);
   }
 
   /** Returns how many keys of this length can be changed at most, however much memory is free. */

@@ -246,7 +246,7 @@ public final class TxnApplier {
       return;
     }
     Lease lease = pending.leases().require(request.getLease());
-    // A revocation deletes all of the lease's keys in one revision and can't be rejected, so
+    // An expiry deletes all of the lease's keys in one revision and can't be rejected, so
     // enforce the limit on changes per revision now.
     if (!lease.keys().contains(request.getKey())) {
       checkChangeCount(Keys.of(lease).plus(1, request.getKey().size()));

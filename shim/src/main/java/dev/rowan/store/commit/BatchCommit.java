@@ -71,6 +71,7 @@ final class BatchCommit {
   private final Clock hostClock;
   private final CommitClock clock;
   private final OutageLog outage;
+  private final ExpiryBackoff backoff;
   private final AtomicBoolean foundNoSpace = new AtomicBoolean();
   private volatile Forwarding forwarding = Forwarding.NONE;
   private volatile LeaseExpiries expiries;
@@ -112,6 +113,7 @@ final class BatchCommit {
     this.hostClock = host.clock();
     this.clock = new CommitClock(hostClock::millis, hostClock::nanoTime);
     this.outage = new OutageLog("writes", hostClock::nanoTime);
+    this.backoff = new ExpiryBackoff(hostClock);
     this.expiries = LeaseExpiries.in(state.backupNotes());
   }
 
@@ -277,7 +279,10 @@ final class BatchCommit {
     grace.extendLeases();
     grace.enterTerm(identity.term());
     try (PendingBatch pending = state.newBatch(revisionLog.deletionCost(), freeBytes())) {
-      var limit = new ChangeLimit(memory, state.index().view().bytes().heap());
+      if (backoff.needsProbe() && tryEmptyAppend(pending, batch.subList(0, 0))) {
+        return;
+      }
+      var limit = new ChangeLimit(memory, state.index().view().bytes().heap(), backoff.keysMax());
       Applier applier = new Applier(pending, identity, renewals(), quota, limit);
       List<Runnable> responses = apply(one ? batch.subList(0, 1) : batch, applier, pending);
       if (responses == null) {
@@ -324,8 +329,11 @@ final class BatchCommit {
   private @Nullable List<Runnable> apply(
       List<QueuedCommand<?>> batch, Applier applier, PendingBatch pending) throws LogException {
     List<Runnable> responses = new ArrayList<>(batch.size());
+    // Without this limit, queued expiries could add up to a size that has already failed.
+    long changesMax = backoff.keysMax() / 2;
     for (QueuedCommand<?> queued : batch) {
       if (pending.bytes() > BATCH_BYTES_MAX
+          || pending.changes().size() >= changesMax
           || pending.compactRevision() > state.head().compactRevision()) {
         break;
       }
@@ -381,6 +389,7 @@ final class BatchCommit {
     outage.succeeded();
     failingSinceNanos = null;
     grace.committed();
+    backoff.appended(batch);
     metrics.committed(stopwatch.elapsed().toNanos(), applied.size(), batch.rows().size());
     clock.stored(time);
     if (!published) {
@@ -411,7 +420,7 @@ final class BatchCommit {
         if (recovering) {
           appendAfterRecovery(batch);
         } else {
-          revisionLog.append(batch);
+          tryAppend(batch);
         }
         return recovering;
       } catch (LogException.UnknownOutcome e) {
@@ -438,6 +447,18 @@ final class BatchCommit {
         }
         throw e;
       }
+    }
+  }
+
+  private void tryAppend(Batch batch) throws LogException {
+    try {
+      revisionLog.append(batch);
+    } catch (LogException.Unavailable | LogException.UnknownOutcome | LogException.Rejected e) {
+      // Only a database server limits the size of a transaction.
+      if (revisionLog instanceof FailoverLog) {
+        backoff.failed(batch);
+      }
+      throw e;
     }
   }
 
