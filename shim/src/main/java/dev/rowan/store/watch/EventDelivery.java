@@ -92,7 +92,12 @@ final class EventDelivery {
    */
   private @Nullable Map<Long, KeyValue> previous(List<Change> changes) throws LogException {
     long[] ids =
-        changes.stream().mapToLong(Change::previousId).filter(id -> id != 0).distinct().toArray();
+        changes.stream()
+            .mapToLong(Change::previousId)
+            .filter(id -> id != 0)
+            .distinct()
+            .limit(PREVIOUS_ROWS_MAX + 1)
+            .toArray();
     @Nullable KeyValue[] rows = new KeyValue[ids.length];
     if (ids.length > PREVIOUS_ROWS_MAX
         || !store.values().readEvents(ids, rows, PREVIOUS_BYTES_MAX)
