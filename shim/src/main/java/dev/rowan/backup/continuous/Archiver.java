@@ -365,7 +365,10 @@ final class Archiver {
     if (isWriting()) {
       shared.writeSoon().run();
     }
+    // The delay after a failure ends together with its report. Otherwise, if this process is
+    // elected again, it would archive nothing without showing a reason.
     status.resetAsNonWriter();
+    snapshot.after(Duration.ZERO);
     if (checks.isWriterDue()) {
       var _ = attempt(BackupTask.WRITER, checks::writer);
     }

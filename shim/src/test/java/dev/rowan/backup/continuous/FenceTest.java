@@ -233,6 +233,24 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
+  void leaderThatIsElectedAgainRetriesWithoutItsEarlierDelay() throws Exception {
+    start("other").kill();
+    var leads = new AtomicBoolean(true);
+    roles = _ -> new WriterRole(leads::get, true, 0);
+    Machine member = start("a");
+    assertThat(member.error(BackupTask.SNAPSHOT)).contains("holds another store");
+    leads.set(false);
+    member.tick();
+    Files.move(root(), directory.resolve("moved"));
+    Files.createDirectory(root());
+
+    leads.set(true);
+    member.tick();
+
+    assertThat(member.archiver.isWriting()).isTrue();
+  }
+
+  @Test
   void formerLeaderUploadsNoSegmentOnceNewLeaderStartsArchiving() throws Exception {
     start("a").kill();
     copyDisk("a", "b");
