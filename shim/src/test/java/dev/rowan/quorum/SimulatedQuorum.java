@@ -24,6 +24,7 @@ import dev.rowan.raft.LogPosition;
 import dev.rowan.server.LocalServer;
 import io.grpc.Status;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -148,7 +149,9 @@ final class SimulatedQuorum {
       String states =
           quorum.known().stream().map(SimulatedMember::state).collect(Collectors.joining("\n"));
       throw new AssertionError(
-          "history %d: %s%n%s%n%s".formatted(seed, quorum.steps, e, states), e);
+          "history %d: %s%n%s%n%s%n%s"
+              .formatted(seed, quorum.steps, e, states, quorum.archiveListing()),
+          e);
     } finally {
       for (SimulatedMember member : quorum.all) {
         member.close();
@@ -356,6 +359,25 @@ final class SimulatedQuorum {
       until(
           "the archive gets every acknowledged write",
           () -> archivedKeys(location).containsAll(client.acknowledged()));
+    }
+  }
+
+  /** Lists the archive's objects with their ages, which show when each writer was last active. */
+  private String archiveListing() {
+    Path location = archive;
+    if (location == null) {
+      return "no archive";
+    }
+    long now = System.currentTimeMillis();
+    try (Stream<Path> files = Files.walk(location)) {
+      return files
+          .filter(Files::isRegularFile)
+          .sorted()
+          .map(file ->
+              location.relativize(file) + ", " + (now - file.toFile().lastModified()) + " ms old")
+          .collect(Collectors.joining("\n"));
+    } catch (IOException | UncheckedIOException e) {
+      return e.toString();
     }
   }
 
