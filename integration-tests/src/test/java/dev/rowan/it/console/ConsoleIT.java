@@ -17,6 +17,7 @@ import dev.rowan.proto.etcdserverpb.TxnRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -480,5 +481,38 @@ class ConsoleIT extends OpenConsole {
               .isLessThanOrEqualTo(360);
         });
     browser.resize(1280, 800, false);
+  }
+
+  /** The summary arrives after the view, so a click could otherwise miss its target. */
+  @Test
+  void serverSummaryDoesNotMoveThePage() {
+    open("keys");
+    awaitText("#server", "one file");
+    String movedBy =
+        """
+        const server = document.getElementById('server');
+        const summary = server.firstChild;
+        summary.querySelector('strong').textContent = arguments[0];
+        const positions = () => ['main', 'views', 'refresh']
+          .map(id => document.getElementById(id).getBoundingClientRect())
+          .flatMap(box => [box.left, box.top]);
+        server.replaceChildren();
+        const before = positions();
+        server.replaceChildren(summary);
+        return Math.max(...positions().map((now, i) => Math.abs(now - before[i])));\
+        """;
+
+    List<String> moves = new ArrayList<>();
+    for (int width = 360; width <= 1280; width += 40) {
+      browser.resize(width, 800, false);
+      for (String name : List.of("default", "control-plane-".repeat(5))) {
+        double pixels = browser.run(movedBy, name).getAsDouble();
+        if (pixels > 0) {
+          moves.add("%.0f px in a window of %d px, with %s".formatted(pixels, width, name));
+        }
+      }
+    }
+
+    assertThat(moves).isEmpty();
   }
 }

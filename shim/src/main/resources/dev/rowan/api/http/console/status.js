@@ -29,9 +29,10 @@ export function modeText({mode, database, members = []}) {
 /** Renders the header's summary, which links to the Store view. */
 export function identity(status, href) {
   const {name, version, problems = []} = status;
-  return name && h('a', {href},
-    h('strong', {}, name), ` · ${modeText(status)} · ${version}`,
-    problems.length > 0 && [' ', h('span', {class: 'kind deleted'}, count(problems.length, 'problem'))]);
+  const details = ` · ${modeText(status)} · ${version}`;
+  return name && h('a', {href, title: name + details},
+    h('span', {class: 'identity'}, h('strong', {}, name), details),
+    problems.length > 0 && h('span', {class: 'kind deleted'}, count(problems.length, 'problem')));
 }
 
 export function problemList({problems = []}) {
