@@ -3,6 +3,7 @@ package dev.rowan.dialects;
 import dev.rowan.support.Memory;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,12 +17,21 @@ public final class ChangesPage {
    */
   public static final long BYTES_MAX = Memory.chunkBytes(16 << 20);
 
+  /** The heap of a row besides its key and value. */
+  private static final int ROW_BYTES = 128;
+
   private final Head known;
   private final Head head;
   private final int rowsMax;
   private final ContinuityCheck continuity;
   private final List<LogRow> rows = new ArrayList<>();
+  private @Nullable Consumer<LogRow> overflow;
+  private long count;
   private long bytes;
+
+  /** The heap of the rows that haven't been passed to {@link #overflow}. */
+  private long heldBytes;
+
   private boolean full;
 
   /**
@@ -108,17 +118,38 @@ public final class ChangesPage {
     }
   }
 
+  /**
+   * Sets the receiver of rows that are too many to hold, as in {@link CommitLog#changesSince(Head,
+   * int, Consumer)}.
+   */
+  public void overflowTo(@Nullable Consumer<LogRow> receiver) {
+    overflow = receiver;
+  }
+
   /** Adds the next row. Returns false, without adding the row, if the page is full. */
   public boolean add(LogRow row) throws LogException.Corrupt {
     boolean startsRevision = row.revision() != continuity.revision();
-    if (startsRevision && (rows.size() >= rowsMax || bytes >= BYTES_MAX)) {
+    if (startsRevision && (count >= rowsMax || bytes >= BYTES_MAX)) {
       full = true;
       return false;
     }
     continuity.next(row.id());
+    if (overflow != null && !startsRevision && heldBytes >= BYTES_MAX) {
+      rows.forEach(overflow);
+      rows.clear();
+      heldBytes = 0;
+    }
+    int rowBytes = row.key().size() + row.value().size();
     rows.add(row);
-    bytes += row.key().size() + row.value().size();
+    count++;
+    bytes += rowBytes;
+    heldBytes += ROW_BYTES + rowBytes;
     return true;
+  }
+
+  /** Returns the number of rows that were added, including those that overflowed. */
+  public long count() {
+    return count;
   }
 
   /** Returns whether a row was rejected because the page was full. */

@@ -2,6 +2,7 @@ package dev.rowan.dialects;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,14 +40,27 @@ public interface CommitLog {
    * @throws LogException.Pruned if some of these changes have already been deleted
    * @throws LogException.Corrupt if the log went backwards, or belongs to a different store
    */
-  Changes changesSince(Head known, int rowsMax) throws LogException;
+  default Changes changesSince(Head known, int rowsMax) throws LogException {
+    return changesSince(known, rowsMax, null);
+  }
+
+  /**
+   * Reads changes as {@link #changesSince(Head, int)} does, without holding a large revision in
+   * memory.
+   *
+   * @param overflow receives the page's leading rows if there are too many to return, and the
+   *     result then has only the remaining ones. The rows are valid only if the call succeeds. If
+   *     this is null, all rows are returned
+   */
+  Changes changesSince(Head known, int rowsMax, @Nullable Consumer<LogRow> overflow)
+      throws LogException;
 
   /**
    * A page of changes after a known head.
    *
    * @param head the head after these changes; if more changes follow, it has the last row's
    *     revision
-   * @param rows complete revisions, in id order
+   * @param rows complete revisions in id order, except for any rows that overflowed
    * @param meta every changed meta row, including removals; empty except on the last page
    * @param more whether further changes have already been committed
    * @param heads the head of each new batch, up to a limit. Empty except on the last page of a log
@@ -104,10 +118,7 @@ public interface CommitLog {
   /** Returns whether rows are read from a local file, whose pages the kernel caches. */
   boolean local();
 
-  /**
-   * Returns the heap that a deletion needs with this log. The default applies to a SQLite file,
-   * from which a backup reads the keys again.
-   */
+  /** Returns the heap that a deletion needs with this log. The default applies to a SQLite file. */
   default DeletionCost deletionCost() {
     return new DeletionCost(190, 1, 0);
   }

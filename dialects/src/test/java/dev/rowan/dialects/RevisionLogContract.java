@@ -252,6 +252,30 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
+  void revisionThatIsTooLargeToHoldOverflows() throws LogException {
+    Head known = log.head();
+    int keyBytes = 10_000;
+    int heldMax = (int) (ChangesPage.BYTES_MAX / keyBytes) + 1;
+    List<LogRow> rows = new ArrayList<>(List.of(batches.put("small", "1")));
+    rows.add(batches.put("first", "1"));
+    while (rows.size() < heldMax + 100) {
+      rows.add(batches.sameRevision(rows.getLast(), rows.size() + "k".repeat(keyBytes)));
+    }
+    log.append(batches.next(rows));
+
+    List<LogRow> read = new ArrayList<>();
+    Changes page = new Changes(known, List.of(), List.of(), true);
+    while (page.more()) {
+      page = log.changesSince(page.head(), 500, read::add);
+      assertThat(page.rows().size()).isLessThanOrEqualTo(heldMax);
+      read.addAll(page.rows());
+    }
+
+    assertThat(read.equals(rows)).as("every row is read once, in order").isTrue();
+    assertThat(page.head()).isEqualTo(batches.head());
+  }
+
+  @Test
   void databaseThatWentBackwardsIsDetected() throws LogException {
     log.append(batches.next(batches.put("a", "1")));
     Head head = log.head();

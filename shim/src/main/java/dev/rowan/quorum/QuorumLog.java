@@ -39,6 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -284,9 +285,15 @@ public final class QuorumLog implements SharedLog {
   }
 
   @Override
-  public Changes changesSince(Head known, int rowsMax) throws LogException {
+  public Changes changesSince(Head known, int rowsMax, @Nullable Consumer<LogRow> overflow)
+      throws LogException {
     Changes recent = machine.recentSince(known, rowsMax);
-    return recent != null ? recent : reads.read(log -> log.changesSince(known, rowsMax));
+    if (recent != null) {
+      return recent;
+    }
+    return overflow == null
+        ? reads.read(log -> log.changesSince(known, rowsMax))
+        : reads.readOnce(log -> log.changesSince(known, rowsMax, overflow));
   }
 
   @Override

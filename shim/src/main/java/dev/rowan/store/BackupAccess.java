@@ -12,6 +12,7 @@ import dev.rowan.store.model.LeaseExpiries;
 import dev.rowan.store.model.PruningHold;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,9 +43,10 @@ public final class BackupAccess {
     return MetaRows.read(parts.log);
   }
 
-  /** See {@link CommitLog#changesSince}. */
-  public CommitLog.Changes changesSince(Head known, int rowsMax) throws LogException {
-    return parts.log.changesSince(known, rowsMax);
+  /** See {@link CommitLog#changesSince(Head, int, Consumer)}. */
+  public CommitLog.Changes changesSince(Head known, int rowsMax, Consumer<LogRow> overflow)
+      throws LogException {
+    return parts.log.changesSince(known, rowsMax, overflow);
   }
 
   /** Scans the whole log. The caller must have a {@link PruningHold}. */

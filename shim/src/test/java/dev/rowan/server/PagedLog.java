@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,12 +66,13 @@ final class PagedLog implements SharedLog, DatabaseLog {
   }
 
   @Override
-  public Changes changesSince(Head known, int rowsMax) throws LogException {
+  public Changes changesSince(Head known, int rowsMax, @Nullable Consumer<LogRow> overflow)
+      throws LogException {
     Semaphore permits = pages;
     if (permits != null) {
       permits.acquireUninterruptibly();
     }
-    return log.changesSince(known, Math.min(rowsMax, pageRows));
+    return log.changesSince(known, Math.min(rowsMax, pageRows), overflow);
   }
 
   @Override

@@ -45,6 +45,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -404,7 +405,8 @@ final class SimulatedDatabase {
 
     /** Returns short pages, so that a failover can also hit an instance in the middle of a read. */
     @Override
-    public Changes changesSince(Head known, int rowsMax) throws LogException {
+    public Changes changesSince(Head known, int rowsMax, @Nullable Consumer<LogRow> overflow)
+        throws LogException {
       Tables tables = tables();
       ChangesPage.checkContinues(known, tables.head(), tables.tokenAt(known.position()));
       var page = new ChangesPage(known, tables.head(), 3, tables.prunedRevision, 0);

@@ -5,6 +5,7 @@ import dev.rowan.dialects.CommitLog.Changes;
 import dev.rowan.dialects.FoundRows;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.server.ServerReads;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -12,6 +13,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Arrays;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -78,7 +80,8 @@ final class MysqlReads extends ServerReads {
   }
 
   @Override
-  protected Changes changesSince(Connection connection, Head known, int rowsMax)
+  protected Changes changesSince(
+      Connection connection, Head known, int rowsMax, @Nullable Consumer<LogRow> overflow)
       throws SQLException, LogException {
     Changes few = changes.inOneRoundTrip(connection, known, rowsMax);
     return few != null
@@ -87,6 +90,7 @@ final class MysqlReads extends ServerReads {
             connection,
             known,
             rowsMax,
+            overflow,
             (page, _) -> {
               changes.fill(connection, known, page);
               return !page.full();

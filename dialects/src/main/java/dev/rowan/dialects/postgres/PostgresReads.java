@@ -4,12 +4,14 @@ import dev.rowan.dialects.CommitLog.Changes;
 import dev.rowan.dialects.FoundRows;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.server.ServerReads;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The PostgreSQL-specific queries for reading the log. */
@@ -101,13 +103,14 @@ final class PostgresReads extends ServerReads {
   }
 
   @Override
-  protected Changes changesSince(Connection connection, Head known, int rowsMax)
+  protected Changes changesSince(
+      Connection connection, Head known, int rowsMax, @Nullable Consumer<LogRow> overflow)
       throws SQLException, LogException {
     PostgresChanges.Found found = CHANGES.find(connection, schema, known, rowsMax);
     Changes page = page(found, known, rowsMax);
     return page != null
         ? page
-        : changesThrough(connection, known, found.rows().getFirst().revision());
+        : changesThrough(connection, known, found.rows().getFirst().revision(), overflow);
   }
 
   /**

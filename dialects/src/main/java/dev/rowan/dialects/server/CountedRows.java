@@ -75,12 +75,12 @@ public final class CountedRows {
   }
 
   /** Verifies the row counts of a page of changes after the known head. */
-  void check(Head known, Changes changes) throws SQLException, LogException {
+  void check(Head known, Changes changes, long received) throws SQLException, LogException {
     long after = RowId.last(known.revision());
     long through = RowId.last(changes.head().revision());
     if (through > after) {
       long all = sql.number(connection, RenderedStatement.COUNT_BETWEEN, after, through);
-      compare("log", changes.rows().size(), all);
+      compare("log", received, all);
     }
     if (!changes.more()) {
       long all = sql.number(connection, RenderedStatement.COUNT_META_AFTER, known.position());

@@ -1,6 +1,7 @@
 package dev.rowan.dialects.server;
 
 import dev.rowan.dialects.Columns;
+import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
@@ -11,7 +12,6 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 
 /**
  * Reads rows and their values from a database server, using queries whose results are bounded in
@@ -27,11 +27,16 @@ final class PagedScan {
    */
   private static final long QUERY_BYTES_MAX = Memory.chunkBytes(8 << 20);
 
+  /** Receives the rows. */
+  interface Visitor {
+    void accept(LogRow row) throws LogException;
+  }
+
   private final PreparedStatement lengths;
   private final PreparedStatement rows;
-  private final Consumer<LogRow> visitor;
+  private final Visitor visitor;
 
-  private PagedScan(PreparedStatement lengths, PreparedStatement rows, Consumer<LogRow> visitor) {
+  private PagedScan(PreparedStatement lengths, PreparedStatement rows, Visitor visitor) {
     this.lengths = lengths;
     this.rows = rows;
     this.visitor = visitor;
@@ -40,16 +45,15 @@ final class PagedScan {
   /**
    * Visits the rows in the ID range (after, through] in order. The caller provides the snapshot.
    */
-  static void run(
-      Connection connection, Sql sql, long afterId, long throughId, Consumer<LogRow> visitor)
-      throws SQLException {
+  static void run(Connection connection, Sql sql, long afterId, long throughId, Visitor visitor)
+      throws SQLException, LogException {
     try (PreparedStatement lengths = sql.prepare(connection, RenderedStatement.LENGTHS_BETWEEN);
         PreparedStatement rows = sql.prepare(connection, RenderedStatement.ROWS_BETWEEN)) {
       new PagedScan(lengths, rows, visitor).visit(afterId, throughId);
     }
   }
 
-  private void visit(long afterId, long throughId) throws SQLException {
+  private void visit(long afterId, long throughId) throws SQLException, LogException {
     long last = afterId;
     for (List<Long> ends = page(last, throughId); !ends.isEmpty(); ends = page(last, throughId)) {
       for (long end : ends) {
@@ -83,7 +87,7 @@ final class PagedScan {
     return ends;
   }
 
-  private void between(long after, long through) throws SQLException {
+  private void between(long after, long through) throws SQLException, LogException {
     rows.setLong(1, after);
     rows.setLong(2, through);
     try (ResultSet result = rows.executeQuery()) {

@@ -34,6 +34,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -141,9 +142,11 @@ public abstract class ServerLog implements FailoverLog {
   }
 
   @Override
-  public final Changes changesSince(Head known, int rowsMax) throws LogException {
+  public final Changes changesSince(Head known, int rowsMax, @Nullable Consumer<LogRow> overflow)
+      throws LogException {
     Changes changes =
-        connections.call("reading", connection -> reads.changesSince(connection, known, rowsMax));
+        connections.call(
+            "reading", connection -> reads.changesSince(connection, known, rowsMax, overflow));
     return confirmed(known, changes);
   }
 

@@ -26,6 +26,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -159,7 +160,8 @@ public abstract class ServerReads {
   protected abstract void endSnapshot(Connection connection) throws SQLException;
 
   /** Implements {@link dev.rowan.dialects.CommitLog#changesSince}. */
-  protected abstract Changes changesSince(Connection connection, Head known, int rowsMax)
+  protected abstract Changes changesSince(
+      Connection connection, Head known, int rowsMax, @Nullable Consumer<LogRow> overflow)
       throws SQLException, LogException;
 
   /** Reads the rows with the given IDs, in the order of the IDs. */
@@ -229,37 +231,38 @@ public abstract class ServerReads {
   }
 
   /** Reads a page of changes that ends with the given revision, however large that revision is. */
-  protected final Changes changesThrough(Connection connection, Head known, long revision)
+  protected final Changes changesThrough(
+      Connection connection, Head known, long revision, @Nullable Consumer<LogRow> overflow)
       throws SQLException, LogException {
     long after = RowId.last(known.revision());
     return changesInTransaction(
         connection,
         known,
         Integer.MAX_VALUE,
+        overflow,
         (page, head) -> {
-          List<LogRow> rows = new ArrayList<>();
-          PagedScan.run(connection, database.sql(), after, RowId.last(revision), rows::add);
-          for (LogRow row : rows) {
-            if (!page.add(row)) {
-              return false;
-            }
-          }
-          return revision >= head.revision();
+          PagedScan.run(connection, database.sql(), after, RowId.last(revision), page::add);
+          return !page.full() && revision >= head.revision();
         });
   }
 
   /** Reads a page of the changes since the caller's last known head, with several queries. */
   protected final Changes changesInTransaction(
-      Connection connection, Head known, int rowsMax, PageRows rows)
+      Connection connection,
+      Head known,
+      int rowsMax,
+      @Nullable Consumer<LogRow> overflow,
+      PageRows rows)
       throws SQLException, LogException {
     beginSnapshot(connection);
     Snapshot snapshot = head(connection, known.position());
     ChangesPage page = snapshot.pageAfter(known, rowsMax);
+    page.overflowTo(overflow);
     Changes changes =
         rows.addTo(page, snapshot.head())
             ? page.end(new LogReads(connection, database.sql()).metaAfter(known))
             : page.endEarly();
-    new CountedRows(connection, database.sql()).check(known, changes);
+    new CountedRows(connection, database.sql()).check(known, changes, page.count());
     List<Head> heads = changes.more() ? List.of() : heads(connection, known, changes.head());
     endSnapshot(connection);
     return changes.with(heads);

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -178,9 +179,10 @@ public final class SqliteLog implements RewindableLog {
   }
 
   @Override
-  public Changes changesSince(Head known, int rowsMax) throws LogException {
+  public Changes changesSince(Head known, int rowsMax, @Nullable Consumer<LogRow> overflow)
+      throws LogException {
     checkOpen();
-    return readers.read(reader -> reader.changesSince(known, rowsMax));
+    return readers.read(reader -> reader.changesSince(known, rowsMax, overflow));
   }
 
   @Override

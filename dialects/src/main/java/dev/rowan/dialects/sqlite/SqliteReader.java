@@ -24,6 +24,8 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -165,7 +167,8 @@ final class SqliteReader implements AutoCloseable {
   }
 
   /** Reads one page of the changes since {@code known}, in a single read snapshot. */
-  Changes changesSince(Head known, int rowsMax) throws SQLException, LogException {
+  Changes changesSince(Head known, int rowsMax, @Nullable Consumer<LogRow> overflow)
+      throws SQLException, LogException {
     connection.setAutoCommit(false);
     try {
       Head head;
@@ -180,6 +183,7 @@ final class SqliteReader implements AutoCloseable {
                 result.getLong("pruned_revision"),
                 result.getLong("forgotten_position"));
       }
+      page.overflowTo(overflow);
       return reads.changes(known, page);
     } finally {
       connection.setAutoCommit(true);

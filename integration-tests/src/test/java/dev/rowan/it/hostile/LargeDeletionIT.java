@@ -5,16 +5,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.collect.ObjectArrays;
 import com.google.protobuf.ByteString;
 import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.LeaseSession;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.WatchSession;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
+import dev.rowan.proto.etcdserverpb.DeleteRangeResponse;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
@@ -22,6 +25,7 @@ import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,8 +33,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests deletions at and beyond the limit of the heap, with the default profile and policy. */
 @Suite.Databases
@@ -53,20 +59,21 @@ final class LargeDeletionIT {
   }
 
   /** Starts the servers, and returns a client of the first. */
-  private Client start(String mode) {
+  private Client start(String mode, String... moreFlags) {
+    String[] flags = ObjectArrays.concat(FLAGS, moreFlags, String.class);
     switch (mode) {
-      case "sqlite" -> servers.add(Rowan.withHeap(HEAP_MIB, FLAGS));
-      case "postgres" -> startInstances(PostgresServer.shared().newDatabase());
-      case "mariadb" -> startInstances(MariaDbServer.shared().newDatabase());
-      default -> servers.addAll(Rowan.quorumWithHeap(3, HEAP_MIB, FLAGS));
+      case "sqlite" -> servers.add(Rowan.withHeap(HEAP_MIB, flags));
+      case "postgres" -> startInstances(PostgresServer.shared().newDatabase(), flags);
+      case "mariadb" -> startInstances(MariaDbServer.shared().newDatabase(), flags);
+      default -> servers.addAll(Rowan.quorumWithHeap(3, HEAP_MIB, flags));
     }
     servers.forEach(server -> clients.add(server.client()));
     return clients.getFirst();
   }
 
-  private void startInstances(String endpoint) {
-    servers.add(Rowan.overWithHeap(endpoint, HEAP_MIB, FLAGS));
-    servers.add(Rowan.overWithHeap(endpoint, HEAP_MIB, FLAGS));
+  private void startInstances(String endpoint, String... flags) {
+    servers.add(Rowan.overWithHeap(endpoint, HEAP_MIB, flags));
+    servers.add(Rowan.overWithHeap(endpoint, HEAP_MIB, flags));
   }
 
   private ByteString key(int number) {
@@ -114,6 +121,25 @@ final class LargeDeletionIT {
     return watch;
   }
 
+  /** Fills the store, checks that its keys can't all be deleted at once, and returns the limit. */
+  private int fillBeyondLimit(Client client) {
+    fill(client, KEYS, 0);
+    assertThatThrownBy(() -> client.kv().deleteRange(firstKeys(KEYS))).hasMessage(TOO_LARGE);
+    assertThat(count(client)).isEqualTo(KEYS);
+    return loggedLimit();
+  }
+
+  /** Deletes keys while three watchers receive the events, and returns the deletion's revision. */
+  private long deleteWatched(Client client, int keys) {
+    List<WatchSession> watches = List.of(watch(0), watch(1), watch(2));
+    DeleteRangeResponse deletion = client.kv().deleteRange(firstKeys(keys));
+    assertThat(deletion.getDeleted()).isEqualTo(keys);
+    for (WatchSession watch : watches) {
+      assertThat(watch.response().getEventsCount()).isEqualTo(keys);
+    }
+    return deletion.getHeader().getRevision();
+  }
+
   /**
    * Tests both sides of the limit.
    *
@@ -123,20 +149,31 @@ final class LargeDeletionIT {
   @CsvSource({"sqlite, 280000", "postgres, 210000", "mariadb, 150000", "quorum, 145000"})
   void deletionIsRefusedOnlyIfItExceedsTheHeap(String mode, int fatalKeys) {
     Client client = start(mode);
-    fill(client, KEYS, 0);
-
-    assertThatThrownBy(() -> client.kv().deleteRange(firstKeys(KEYS))).hasMessage(TOO_LARGE);
-    assertThat(count(client)).isEqualTo(KEYS);
-    int limit = loggedLimit();
+    int limit = fillBeyondLimit(client);
     assertThat(limit).isGreaterThanOrEqualTo(fatalKeys);
 
-    List<WatchSession> watches = List.of(watch(0), watch(1), watch(2));
-    assertThat(client.kv().deleteRange(firstKeys(limit)).getDeleted()).isEqualTo(limit);
+    var _ = deleteWatched(client, limit);
 
-    for (WatchSession watch : watches) {
-      assertThat(watch.response().getEventsCount()).isEqualTo(limit);
-    }
     assertThat(clients).allSatisfy(each -> assertThat(count(each)).isEqualTo(KEYS - limit));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sqlite", "postgres", "mariadb", "quorum"})
+  void deletionAtTheLimitIsArchivedWhileWatchersReadIt(String mode, @TempDir Path archive) {
+    String url = "file://" + archive;
+    Client client = start(mode, "--backup-url=" + url, "--backup-interval=200ms");
+    int limit = fillBeyondLimit(client);
+
+    long revision = deleteWatched(client, limit);
+
+    await().until(() -> Embedded.output("backup", "list", url).contains("-" + revision + " "));
+    assertThat(clients).allSatisfy(each -> assertThat(count(each)).isEqualTo(KEYS - limit));
+    String restored = Rowan.newFile();
+    var _ = Embedded.output("restore", url, "--endpoint=" + restored);
+    try (Server server = Rowan.over(restored);
+        Client reader = server.client()) {
+      assertThat(count(reader)).isEqualTo(KEYS - limit);
+    }
   }
 
   /** Deletes keys in small steps, so that the first accepted revocation is close to the limit. */

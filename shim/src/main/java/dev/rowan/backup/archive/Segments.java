@@ -4,6 +4,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
 import com.google.protobuf.WireFormat;
 import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
@@ -20,6 +21,7 @@ import dev.rowan.store.BackupAccess;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -47,40 +49,61 @@ public final class Segments {
    * Writes a segment with all changes after {@code before}. The segment must extend to the head of
    * the log, because only the last page of changes contains the meta rows.
    *
-   * @param first the first page of the changes
+   * @param first the first page of the changes, or null if this method should read it
    * @param encoded a stream from {@link Archive#encode}, which this method closes
    */
   public static Written write(
-      BackupAccess log, Head before, CommitLog.Changes first, OutputStream encoded)
+      BackupAccess log, Head before, CommitLog.@Nullable Changes first, OutputStream encoded)
       throws IOException, LogException {
-    CommitLog.Changes page = first;
     try (encoded) {
       CodedOutputStream out = CodedOutputStream.newInstance(encoded, BUFFER_BYTES);
       out.writeMessage(Segment.BEFORE_FIELD_NUMBER, encode(before));
-      long bytes = write(page, out);
+      PageWriter pages = new PageWriter(out);
+      CommitLog.Changes page = first != null ? first : pages.read(log, before);
+      pages.write(page);
       while (page.more()) {
-        page = log.changesSince(page.head(), PAGE_ROWS);
-        bytes += write(page, out);
+        page = pages.read(log, page.head());
+        pages.write(page);
       }
       out.writeMessage(Segment.AFTER_FIELD_NUMBER, encode(page.head()));
       out.flush();
-      return new Written(page.head(), bytes);
+      return new Written(page.head(), pages.bytes);
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
     }
   }
 
-  private static long write(CommitLog.Changes page, CodedOutputStream out) throws IOException {
-    long bytes = 0;
-    for (LogRow row : page.rows()) {
-      Row encoded = RowCodec.encode(row);
-      out.writeMessage(Segment.ROWS_FIELD_NUMBER, encoded);
-      bytes += encoded.getSerializedSize();
+  /** Writes the rows of a segment, and counts their size. */
+  private static final class PageWriter {
+    private final CodedOutputStream out;
+    private long bytes;
+
+    PageWriter(CodedOutputStream out) {
+      this.out = out;
     }
-    for (MetaRow row : page.meta()) {
-      Meta encoded = RowCodec.encode(row);
-      out.writeMessage(Segment.META_FIELD_NUMBER, encoded);
-      bytes += encoded.getSerializedSize();
+
+    /** Reads the next page, and immediately writes any of its rows that overflow. */
+    CommitLog.Changes read(BackupAccess log, Head known) throws LogException {
+      return log.changesSince(known, PAGE_ROWS, this::write);
     }
-    return bytes;
+
+    void write(CommitLog.Changes page) {
+      page.rows().forEach(this::write);
+      page.meta().forEach(row -> write(Segment.META_FIELD_NUMBER, RowCodec.encode(row)));
+    }
+
+    private void write(LogRow row) {
+      write(Segment.ROWS_FIELD_NUMBER, RowCodec.encode(row));
+    }
+
+    private void write(int field, MessageLite message) {
+      try {
+        out.writeMessage(field, message);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      bytes += message.getSerializedSize();
+    }
   }
 
   /** Receives the rows of a segment. */

@@ -330,7 +330,7 @@ final class ArchiveLineage {
       return false;
     }
     try {
-      var _ = log.changesSince(archived, 1);
+      var _ = log.changesSince(archived, 1, _ -> {});
       return true;
     } catch (LogException.Pruned e) {
       return true;

@@ -108,9 +108,9 @@ final class Drill {
   }
 
   private void readChanges() throws LogException {
-    CommitLog.Changes page = store.backup().changesSince(head, Segments.PAGE_ROWS);
+    CommitLog.Changes page = store.backup().changesSince(head, Segments.PAGE_ROWS, _ -> {});
     while (page.more()) {
-      page = store.backup().changesSince(page.head(), Segments.PAGE_ROWS);
+      page = store.backup().changesSince(page.head(), Segments.PAGE_ROWS, _ -> {});
     }
     changed.addAll(page.meta());
   }

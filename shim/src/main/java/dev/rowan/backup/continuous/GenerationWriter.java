@@ -20,6 +20,7 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -168,7 +169,10 @@ final class GenerationWriter {
     BackupAccess log = shared.store.backup();
     Archived before = archived;
     long began = shared.clocks.millis();
-    CommitLog.Changes first = log.changesSince(before.head, Segments.PAGE_ROWS);
+    // A page that doesn't fit in memory is read again once the segment's file is open.
+    AtomicBoolean partial = new AtomicBoolean();
+    CommitLog.Changes first =
+        log.changesSince(before.head, Segments.PAGE_ROWS, _ -> partial.set(true));
     if (first.head().equals(before.head)) {
       shared.status.setArchivedAt(began);
       shared.heartbeat.setNewest(before.point.name());
@@ -180,7 +184,8 @@ final class GenerationWriter {
     TempFile file = TempFile.openShortLived(shared.config.directory());
     try {
       OutputStream out = shared.archive.encode(generation.name(), number, file.appending());
-      Segments.Written written = Segments.write(log, before.head, first, out);
+      Segments.Written written =
+          Segments.write(log, before.head, partial.get() ? null : first, out);
       Head head = written.head();
       Instant time = head.equals(first.head()) ? read : timeAfter(before.point);
       RestorePoint point = new RestorePoint(generation, number, head.revision(), time, 0);
