@@ -404,6 +404,11 @@ final class Archiver {
       snapshot.after(shared.config().heartbeat());
       return;
     }
+    if (!role.isLeading()) {
+      // A stalled disk can delay the examination until after an election. A claim would then make
+      // the new leader wait for this process.
+      return;
+    }
     try {
       if (offer.writer() == WriterLiveness.Verdict.SILENT) {
         throw new IOException(
@@ -423,7 +428,7 @@ final class Archiver {
   }
 
   private void begin(Fence.Offer offer) throws IOException, LogException {
-    String name = fence.claim(offer);
+    String name = fence.claim(offer, claimed);
     claimed = Generation.number(name);
     var _ = runReportingFailure(BackupTask.WRITER, () -> heartbeat.beat(Pulse.State.RUNS));
     // The files of an interrupted snapshot are deleted first, so that a crash loop leaves at most

@@ -168,11 +168,14 @@ final class Fence {
 
   /**
    * Claims the next generation of an archive whose previous writer has stopped, and returns the
-   * generation's name.
+   * generation's name. A failed attempt doesn't use up a number, so that an outdated offer
+   * conflicts with the claim of a newer writer instead of superseding it.
+   *
+   * @param used the number of this process's latest generation, whose name must not be reused even
+   *     if the bucket was emptied
    */
-  String claim(Offer offer) throws IOException {
-    // This process never reuses a generation name, even if the bucket is emptied.
-    number = Math.max(number, offer.end.highest()) + 1;
+  String claim(Offer offer, long used) throws IOException {
+    number = Math.max(used, offer.end.highest()) + 1;
     String generation = Generation.name(number, heartbeat.writer);
     Claim claim =
         Claim.newBuilder()

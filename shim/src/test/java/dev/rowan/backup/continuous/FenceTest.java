@@ -274,6 +274,58 @@ final class FenceTest extends BackedUpStores {
     assertThat(former.error(BackupTask.SEGMENT)).contains("another process has started generation");
   }
 
+  @Test
+  void leaderThatIsDeposedWhileExaminingTheArchiveClaimsNoGeneration() throws Exception {
+    var leads = new AtomicBoolean(true);
+    roles = _ -> new WriterRole(leads::get, true, 0);
+    Machine former = start("a");
+    former.bucket.calls.clear();
+    former.bucket.refused =
+        call -> {
+          if (call.startsWith("get claims/")) {
+            leads.set(false);
+          }
+          return false;
+        };
+
+    advanceClock(Duration.ofDays(1));
+    former.archiver.maintainGenerations();
+
+    assertThat(leads).isFalse();
+    assertThat(former.bucket.calls).noneMatch(call -> call.startsWith("put claims/"));
+  }
+
+  /** The leader is deposed while its claim is in flight, after an earlier claim has failed. */
+  @Test
+  void outdatedClaimDoesNotSupersedeGenerationOfNewLeader() throws Exception {
+    start("a").kill();
+    copyDisk("a", "b");
+    var leads = new AtomicBoolean(true);
+    roles = _ -> new WriterRole(leads::get, true, 0);
+    Machine former = startAsSuccessor("a");
+    roles = _ -> new WriterRole(() -> true, true, 0);
+    Machine next = open("b");
+    former.bucket.refused = call -> call.startsWith("put claims/");
+    advanceClock(Duration.ofDays(1));
+    former.tick();
+    former.bucket.refused =
+        call -> {
+          if (call.startsWith("put claims/") && leads.getAndSet(false)) {
+            former.archiver.beat();
+            former.archiver.beat();
+            next.archiver.maintainGenerations();
+          }
+          return false;
+        };
+
+    advanceClock(INTERVAL);
+    former.archiver.maintainGenerations();
+    next.put("late", "1");
+    next.tick();
+
+    assertThat(restored(null).keys()).containsKey("late");
+  }
+
   /**
    * Starts a store, archives three keys whose leases expire at different times, and kills the
    * store.
