@@ -1,5 +1,6 @@
 package dev.rowan.it.faults;
 
+import static dev.rowan.it.ManyKeys.FLAG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -10,7 +11,7 @@ import dev.rowan.harness.MysqlGroup;
 import dev.rowan.harness.MysqlServer;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
-import dev.rowan.it.LeaseSession;
+import dev.rowan.it.ManyKeys;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
@@ -19,8 +20,6 @@ import dev.rowan.proto.etcdserverpb.LeaseLeasesRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
-import dev.rowan.proto.etcdserverpb.RequestOp;
-import dev.rowan.proto.etcdserverpb.TxnRequest;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -33,10 +32,10 @@ final class TransactionLimitIT {
   private static final int LIMIT_BYTES = 2 << 20;
 
   private static final int KEYS = 40_000;
-  private static final int TXN_PUTS = 2_000;
-  private static final String FLAG = "--max-txn-ops=" + TXN_PUTS;
   private static final ByteString FIRST = ByteString.copyFromUtf8("/k/");
   private static final ByteString END = ByteString.copyFromUtf8("/k0");
+  private static final DeleteRangeRequest ALL =
+      DeleteRangeRequest.newBuilder().setKey(FIRST).setRangeEnd(END).build();
 
   private static MariaDbServer limitedMariaDb() {
     return MariaDbServer.start(
@@ -45,25 +44,17 @@ final class TransactionLimitIT {
 
   /** Attaches the keys to leases in equal parts, and renews the leases until all are written. */
   private static void fill(Client client, int leases, long ttlSeconds) {
-    try (LeaseSession renewals = client.keepAlive()) {
-      for (int id = 1; id <= leases; id++) {
-        var grant = LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds);
-        var _ = client.lease().leaseGrant(grant.build());
-      }
-      for (int first = 0; first < KEYS; first += TXN_PUTS) {
-        var txn = TxnRequest.newBuilder();
-        for (int i = first; i < first + TXN_PUTS; i++) {
-          ByteString key = ByteString.copyFromUtf8("/k/%097d".formatted(i));
-          var put = PutRequest.newBuilder().setKey(key).setLease(1 + i % leases);
-          txn.addSuccess(RequestOp.newBuilder().setRequestPut(put));
-        }
-        var _ = client.kv().txn(txn.build());
-        for (int id = 1; id <= leases; id++) {
-          renewals.renew(id);
-          var _ = renewals.next();
-        }
-      }
+    for (int id = 1; id <= leases; id++) {
+      var grant = LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds);
+      var _ = client.lease().leaseGrant(grant.build());
     }
+    ManyKeys.put(
+        client,
+        KEYS,
+        i ->
+            PutRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("/k/%097d".formatted(i)))
+                .setLease(1 + i % leases));
   }
 
   private static RangeResponse count(Client client) {
@@ -86,13 +77,35 @@ final class TransactionLimitIT {
         Server server = Rowan.over(database.newDatabase(), FLAG);
         Client client = server.client()) {
       fill(client, 1, 3600);
-      var all = DeleteRangeRequest.newBuilder().setKey(FIRST).setRangeEnd(END).build();
 
-      assertThatThrownBy(() -> client.kv().deleteRange(all))
+      assertThatThrownBy(() -> client.kv().deleteRange(ALL))
           .hasMessageContaining("the database refuses what the request contains");
 
       assertThat(count(client).getCount()).isEqualTo(KEYS);
       assertThat(server.process().log()).contains("max_binlog_cache_size");
+    }
+  }
+
+  @Test
+  void mirrorContinuesOnceTheLimitIsRaisedAboveItsSourcesDeletion() {
+    try (MariaDbServer database = limitedMariaDb();
+        Server source = Rowan.overSqlite(FLAG);
+        Server mirror =
+            Rowan.over(database.newDatabase(), FLAG, "--follow=http://127.0.0.1:" + source.port());
+        Client direct = source.client();
+        Client client = mirror.client()) {
+      fill(client, 1, 3600);
+
+      var _ = direct.kv().deleteRange(ALL);
+
+      assertThat(mirror.process().awaitExit()).isOne();
+      assertThat(mirror.process().log())
+          .contains("max_binlog_cache_size", "raise that limit and restart Rowan");
+
+      database.execute("SET GLOBAL max_binlog_cache_size = " + 64 * LIMIT_BYTES);
+      mirror.process().startAgain();
+
+      await().ignoreExceptions().until(() -> count(client).getCount() == 0);
     }
   }
 

@@ -12,7 +12,7 @@ import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Embedded;
-import dev.rowan.it.LeaseSession;
+import dev.rowan.it.ManyKeys;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.WatchSession;
@@ -22,8 +22,6 @@ import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
-import dev.rowan.proto.etcdserverpb.RequestOp;
-import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,8 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class LargeDeletionIT {
   private static final int HEAP_MIB = 128;
   private static final int KEYS = 450_000;
-  private static final int TXN_PUTS = 2_000;
-  private static final String[] FLAGS = {"--max-txn-ops=" + TXN_PUTS, "--election-timeout=5000"};
+  private static final String[] FLAGS = {ManyKeys.FLAG, "--election-timeout=5000"};
   private static final String TOO_LARGE = "INVALID_ARGUMENT: etcdserver: request is too large";
   private static final Pattern ROOM = Pattern.compile("room to delete (\\d+) keys");
 
@@ -80,22 +77,8 @@ final class LargeDeletionIT {
     return ByteString.copyFromUtf8("/k/%09d".formatted(number) + keySuffix);
   }
 
-  /** Writes keys, and renews their lease until the last one is written. */
   private void fill(Client client, int keys, long leaseId) {
-    try (LeaseSession renewals = client.keepAlive()) {
-      for (int first = 0; first < keys; first += TXN_PUTS) {
-        var txn = TxnRequest.newBuilder();
-        for (int i = first; i < first + TXN_PUTS; i++) {
-          var put = PutRequest.newBuilder().setKey(key(i)).setLease(leaseId);
-          txn.addSuccess(RequestOp.newBuilder().setRequestPut(put));
-        }
-        var _ = client.kv().txn(txn.build());
-        if (leaseId != 0) {
-          renewals.renew(leaseId);
-          var _ = renewals.next();
-        }
-      }
-    }
+    ManyKeys.put(client, keys, i -> PutRequest.newBuilder().setKey(key(i)).setLease(leaseId));
   }
 
   private DeleteRangeRequest firstKeys(int keys) {

@@ -282,7 +282,8 @@ public final class EventCopier implements AutoCloseable {
             throw SourceLostException.diverged(
                 "the source's events are inconsistent with the mirror; see the previous "
                     + "log line");
-        case REFUSED, INTERNAL ->
+        case REFUSED -> throw SourceLostException.refused();
+        case INTERNAL ->
             throw new SourceLostException("the store cannot accept the source's next revision");
         default -> throw e;
       };
