@@ -18,6 +18,10 @@ final class MysqlErrors implements ServerErrors {
   private static final int TRANSACTION_TOO_LARGE = 8004;
   private static final int ENTRY_TOO_LARGE = 8025;
 
+  // Galera reports its limits with general error codes, so only these messages identify them.
+  private static final String WRITE_SET_TOO_LARGE = "Maximum writeset size exceeded";
+  private static final String WRITE_SET_ROWS_EXCEEDED = "wsrep_max_ws_rows exceeded";
+
   /** Matches the file system error ENOSPC as it appears in the servers' messages. */
   private static final Pattern NO_SPACE =
       Pattern.compile("(?i)(errno|errcode|error):? *28(?![0-9])");
@@ -58,14 +62,24 @@ final class MysqlErrors implements ServerErrors {
    */
   @Override
   public LogException translateAppend(SQLException e, String doing) {
+    if (exceedsLimit(e)) {
+      return new LogException.Rejected(message(e, doing), e);
+    }
+    return isDefiniteRejection(e)
+        ? translate(e, doing)
+        : new LogException.UnknownOutcome(message(e, doing), e);
+  }
+
+  private static boolean exceedsLimit(SQLException e) {
     return switch (code(e)) {
-      case PACKET_TOO_LARGE, BINLOG_CACHE_FULL, TRANSACTION_TOO_LARGE, ENTRY_TOO_LARGE ->
-          new LogException.Rejected(message(e, doing), e);
-      default ->
-          isDefiniteRejection(e)
-              ? translate(e, doing)
-              : new LogException.UnknownOutcome(message(e, doing), e);
+      case PACKET_TOO_LARGE, BINLOG_CACHE_FULL, TRANSACTION_TOO_LARGE, ENTRY_TOO_LARGE -> true;
+      case 1105, 1180 -> says(e, WRITE_SET_TOO_LARGE) || says(e, WRITE_SET_ROWS_EXCEEDED);
+      default -> false;
     };
+  }
+
+  private static boolean says(SQLException e, String text) {
+    return String.valueOf(e.getMessage()).contains(text);
   }
 
   /**
@@ -79,7 +93,7 @@ final class MysqlErrors implements ServerErrors {
           case PACKET_TOO_LARGE -> "max_allowed_packet";
           case TRANSACTION_TOO_LARGE -> "TiDB's txn-total-size-limit";
           case ENTRY_TOO_LARGE -> "TiDB's txn-entry-size-limit";
-          default -> "";
+          default -> says(e, WRITE_SET_TOO_LARGE) ? "wsrep_max_ws_size" : "";
         };
     String hint = variable.isEmpty() ? "" : " (is it larger than " + variable + "?)";
     return doing + ": " + e.getMessage() + hint;

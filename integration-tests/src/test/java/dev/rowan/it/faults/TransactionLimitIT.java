@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.GaleraCluster;
 import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.MysqlGroup;
 import dev.rowan.harness.MysqlServer;
@@ -20,9 +21,12 @@ import dev.rowan.proto.etcdserverpb.LeaseLeasesRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
+import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests deletions that exceed a database's limit on the size of a transaction. */
 @Suite.Databases
@@ -71,10 +75,8 @@ final class TransactionLimitIT {
     assertThat(count(client).getCount()).isZero();
   }
 
-  @Test
-  void deletionAboveTheLimitIsRefused() {
-    try (MariaDbServer database = limitedMariaDb();
-        Server server = Rowan.over(database.newDatabase(), FLAG);
+  private static void assertDeletionIsRefused(MariaDbServer database, String variable) {
+    try (Server server = Rowan.over(database.newDatabase(), FLAG);
         Client client = server.client()) {
       fill(client, 1, 3600);
 
@@ -82,7 +84,14 @@ final class TransactionLimitIT {
           .hasMessageContaining("the database refuses what the request contains");
 
       assertThat(count(client).getCount()).isEqualTo(KEYS);
-      assertThat(server.process().log()).contains("max_binlog_cache_size");
+      assertThat(server.process().log()).contains(variable);
+    }
+  }
+
+  @Test
+  void deletionAboveTheLimitIsRefused() {
+    try (MariaDbServer database = limitedMariaDb()) {
+      assertDeletionIsRefused(database, "max_binlog_cache_size");
     }
   }
 
@@ -131,6 +140,17 @@ final class TransactionLimitIT {
       awaitExpiry(client);
 
       assertThat(count(client).getHeader().getRevision()).isEqualTo(revision + 20);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"wsrep_max_ws_rows, 10000", "wsrep_max_ws_size, " + LIMIT_BYTES})
+  void deletionAboveGalerasLimitIsRefused(String variable, int limit) throws IOException {
+    try (GaleraCluster cluster = GaleraCluster.start()) {
+      MariaDbServer member = cluster.members().getFirst();
+      member.execute("SET GLOBAL " + variable + " = " + limit);
+
+      assertDeletionIsRefused(member, variable);
     }
   }
 
