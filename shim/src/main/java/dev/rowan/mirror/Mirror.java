@@ -203,13 +203,11 @@ public final class Mirror implements Upstream, AutoCloseable {
         () -> former.hasChanged() ? 1 : 0,
         "rowan_follow_source_changed");
     register.gauge(
-        "1 while the source is being copied again because it was compacted past the "
-            + "mirror, else 0.",
+        "1 while the source is being copied again, else 0.",
         () -> copy.ownership().getIncomplete() ? 1 : 0,
         "rowan_follow_recopying");
     register.counter(
-        "Number of times this instance has copied the source again because it was "
-            + "compacted past the mirror.",
+        "Number of times this instance has copied the source again.",
         recopy::finished,
         "rowan_follow_recopies_total");
   }
@@ -267,7 +265,7 @@ public final class Mirror implements Upstream, AutoCloseable {
 
   private void skipWatches() {
     Ownership ownership = copy.ownership();
-    if (MirrorRows.isSourceCompactedPastMirror(ownership)) {
+    if (MirrorRows.needsRecopy(ownership)) {
       copy.mirrorStore.skipWatchesTo(ownership.getOvertakenAt());
     }
   }

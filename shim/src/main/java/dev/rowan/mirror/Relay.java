@@ -55,7 +55,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * OWN         this store applies the command
  * FOLLOWING   the source applies it; the response waits until the mirror has the result,
- *             unless the source has compacted revisions that the mirror is missing
+ *             unless the mirror needs a new copy
  * SWITCHING   the command waits, unless it renews a lease
  * FROZEN      writes wait, and so do renewals, because an etcd cluster that is restored from
  *             this store would miss them
@@ -140,8 +140,7 @@ final class Relay implements AutoCloseable {
     private final Deadline frozenUntil = timing.clock().after(FROZEN_WAIT_MAX);
 
     /**
-     * Null unless the command is a read. Reads are relayed only if the source has compacted
-     * revisions that the mirror is missing.
+     * Null unless the command is a read. Reads are relayed only while the mirror needs a new copy.
      */
     final @Nullable RelayedRead read;
 
@@ -433,8 +432,7 @@ final class Relay implements AutoCloseable {
   /**
    * Forwards the source's response to the client, unless a change of ownership has invalidated it.
    *
-   * @param copied whether the mirror reached the response's revision; false if a compaction on the
-   *     source prevented it
+   * @param copied whether the mirror reached the response's revision; false if it needs a new copy
    */
   private <R> void answer(
       Call<R> call, R response, boolean copied, Ownership sentOwnership, Ownership now) {
@@ -442,7 +440,7 @@ final class Relay implements AutoCloseable {
     boolean switched = now.getTakeovers() != sentOwnership.getTakeovers();
     if (switched && call.isRepeatable()) {
       route(call);
-    } else if (!switched && !copied && !MirrorRows.isSourceCompactedPastMirror(now)) {
+    } else if (!switched && !copied && !MirrorRows.needsRecopy(now)) {
       awaitCopy(call, response, sentOwnership);
     } else if (isPreserved(revision, sentOwnership, now)) {
       if (!copied) {
@@ -472,7 +470,7 @@ final class Relay implements AutoCloseable {
    */
   private CompletableFuture<Void> copyEventlessEffects(
       Command.OfClient<?> command, Object response, Ownership sentOwnership) {
-    if (MirrorRows.isSourceCompactedPastMirror(copy.ownership())) {
+    if (MirrorRows.needsRecopy(copy.ownership())) {
       // The mirror is about to be recopied from a snapshot. A commit here would force the recopy to
       // wait or to start over.
       return CompletableFuture.failedFuture(EtcdError.OWNER_CHANGED.exception());

@@ -9,6 +9,9 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
+import dev.rowan.proto.mvccpb.Event;
+import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.store.host.ResponseMemory;
 import dev.rowan.store.model.MirrorRows;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
@@ -18,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +35,9 @@ public final class MirrorStore {
    * because the duration depends on the store's size.
    */
   private static final Duration EXTENSION_MAX = Duration.ofDays(1);
+
+  /** The heap for the objects of a parsed event, in addition to its serialized size. */
+  public static final long EVENT_BYTES = 130;
 
   private final StoreParts parts;
 
@@ -90,18 +97,47 @@ public final class MirrorStore {
     parts.sequencer.submit(command, caller, reply);
   }
 
-  /** Submits an internal command of the server, with its own timeout. */
-  public <R> CompletableFuture<R> submit(Command<R> command, Duration atMost) {
-    var outcome = new CompletableFuture<R>();
+  /** Returns whether the store can apply a revision with these events of the source. */
+  public boolean canApply(List<Event> revision) {
+    MemoryBudget memory = parts.host.memory();
+    long replayBytes = parts.failover == null ? 0 : memory.replayBytes();
+    long free =
+        memory.bytesUntilExhausted(parts.state.index().view().heapBytesInUse() + replayBytes);
+    // Small revisions are applied even if the heap is full, because a new copy needs more memory.
+    return revision.size() <= RowId.SUB_MAX + 1
+        && heapBytes(revision) <= Math.max(memory.responseBytes() / 8, free);
+  }
+
+  /**
+   * Estimates the heap for applying events. The estimate is about a third too high, which is
+   * intended, because a revision that exhausted the heap would arrive again after every restart.
+   */
+  private long heapBytes(List<Event> events) {
+    long keyBytes = 0;
+    long eventBytes = 0;
+    for (Event event : events) {
+      keyBytes += event.getKv().getKey().size();
+      eventBytes += event.getSerializedSize() + EVENT_BYTES;
+    }
+    // The log's estimate includes the keys.
+    return eventBytes - keyBytes + log.deletionCost().heapBytes(events.size(), keyBytes);
+  }
+
+  /** Submits the source's events, and makes the value cache leave room for them meanwhile. */
+  public CompletableFuture<Set<Long>> append(Command.Copy command, Duration atMost) {
+    ResponseMemory memory = parts.state.values().responses();
+    long bytes = heapBytes(command.events());
+    var _ = memory.add(bytes);
+    var outcome = new CompletableFuture<Set<Long>>();
     parts.sequencer.submitLocally(
         command,
         Caller.INTERNAL,
         Replies.of(outcome::complete, outcome::completeExceptionally),
         atMost);
-    return outcome;
+    return outcome.whenComplete((_, _) -> memory.add(-bytes));
   }
 
-  /** Cancels the watchers whose next revision has been compacted at the source. */
+  /** Cancels the watchers whose next revision precedes a new copy's compact revision. */
   public void skipWatchesTo(long compactRevision) {
     parts.hub.skipTo(compactRevision);
   }
@@ -123,8 +159,8 @@ public final class MirrorStore {
    * Adds revisions in one transaction, and then catches up with the log. This method blocks.
    *
    * @param revision the revision that the store is expected to be at
-   * @throws LogException.Conflict if the store is at a different revision, or is no longer behind
-   *     the source's compact revision
+   * @throws LogException.Conflict if the store is at a different revision, or no longer needs a new
+   *     copy
    */
   public void extend(long revision, Extension extension) throws LogException, InterruptedException {
     Optional<LogException> failure =
@@ -143,8 +179,7 @@ public final class MirrorStore {
   private Optional<LogException> tryToExtend(long revision, Extension extension) {
     Head base = parts.state.head();
     if (base.revision() != revision
-        || !MirrorRows.isSourceCompactedPastMirror(
-            parts.state.ownership().committed().ownership())) {
+        || !MirrorRows.needsRecopy(parts.state.ownership().committed().ownership())) {
       return Optional.of(new LogException.Conflict("the mirror has changed in the meantime"));
     }
     try (BulkLoad bulkLoad = log.beginBulkLoadAfter(base)) {

@@ -116,7 +116,7 @@ final class StoreParts {
   volatile @Nullable Upstream upstream;
 
   private final StoreConfig config;
-  private final Host host;
+  final Host host;
   final Cluster cluster;
   private final CompactionHashes compactionHashes;
   private final PruningPace pace;

@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 
 /**
  * Serves the reads of a store that may mirror another store. Reads are served locally, unless the
- * source has been compacted past the mirror's revision. In that case they are forwarded to the
- * source as transactions. The methods may be called from any thread and never block.
+ * mirror needs a new copy. In that case they are forwarded to the source as transactions. The
+ * methods may be called from any thread and never block.
  */
 record UpstreamReads(KvReads local, Upstream upstream, Supplier<Ownership> ownership) {
   void range(RangeRequest request, Credentials caller, StreamObserver<RangeResponse> reply) {
@@ -49,7 +49,7 @@ record UpstreamReads(KvReads local, Upstream upstream, Supplier<Ownership> owner
   }
 
   boolean isOvertaken() {
-    return MirrorRows.isSourceCompactedPastMirror(ownership.get());
+    return MirrorRows.needsRecopy(ownership.get());
   }
 
   private <R> void read(
@@ -71,8 +71,8 @@ record UpstreamReads(KvReads local, Upstream upstream, Supplier<Ownership> owner
   }
 
   /**
-   * Returns whether a waiting read failed because the source was compacted past the mirror's
-   * revision. Such a read must be forwarded to the source.
+   * Returns whether a waiting read failed because the mirror needs a new copy. Such a read must be
+   * forwarded to the source.
    */
   static boolean mustReadFromSource(Throwable failure) {
     return failure instanceof EtcdException e && e.error() == EtcdError.OWNER_CHANGED;

@@ -536,10 +536,35 @@ class MirrorTest {
     assertThat(mirror.failure).isNotDone();
   }
 
+  @Test
+  void recopyOfUncompactedSourceLeavesNoGapInTheHistory() throws Exception {
+    Running source = source();
+    Running before = mirror("--history-retention=1h");
+    before.put("changed", "first");
+    before.put("deleted", "1");
+    before.put("kept", "1");
+    before.stop();
+    source.put("changed", "second");
+    delete(source, "deleted");
+    markAsOvertaken(source.put("changed", "third"));
+    source.put("added", "1");
+
+    Running mirror = mirror("--history-retention=1h");
+
+    await().until(() -> !mirror.state().getRecopying());
+    var _ = run(0, mirror, "--observe=0s");
+    assertThat(mirror.get("changed")).containsExactly("third");
+    assertThat(mirror.get("deleted")).isEmpty();
+    assertThat(mirror.get("kept")).containsExactly("1");
+    assertThat(mirror.get("added")).containsExactly("1");
+    String at = "--endpoints=" + mirror.url();
+    assertThat(command(0, List.of("show", "changed", "--at=5", at))).contains("second");
+    assertThat(command(0, List.of("history", "changed", at))).doesNotContain("gap");
+  }
+
   /**
-   * Records that the source has compacted revisions that the mirror still needs, which makes the
-   * mirror copy the source again. That copy never finishes, because no snapshot reaches the given
-   * revision.
+   * Records that the mirror must copy the source again. That copy doesn't finish until the source
+   * has reached the given revision.
    */
   private void markAsOvertaken(long compactRevision) throws LogException {
     try (RevisionLog log = Endpoint.parse("", directory.resolve("mirror")).open(true)) {

@@ -28,6 +28,10 @@ import org.jspecify.annotations.Nullable;
  * appends, calls or responses reach the rest of the simulation.
  */
 final class SimulatedInstance implements AutoCloseable {
+  /** A heap that is too small for the events of the operator's largest deletion. */
+  private static final MemoryBudget MEMORY =
+      new MemoryBudget(64 << 10, MemoryBudget.QUEUE_BYTES, 1 << 20, 1 << 20, 0);
+
   final Faults faults = new Faults();
   final FaultyLink link;
   final InProcessServer served;
@@ -43,7 +47,7 @@ final class SimulatedInstance implements AutoCloseable {
       throws LogException, IOException {
     this.simulation = simulation;
     link = new FaultyLink(faults, this::crash, this::stall, simulation);
-    Host host = Host.of(MemoryBudget.ofHeap(), this::failed).withClock(simulation.clock);
+    Host host = Host.of(MEMORY, this::failed).withClock(simulation.clock);
     DatabaseLog log =
         simulation.shared ? InterceptedLog.shared(this::call) : InterceptedLog.of(this::call);
     Store store = InProcessServer.load(log, host);

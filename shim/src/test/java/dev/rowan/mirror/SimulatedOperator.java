@@ -41,6 +41,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -58,8 +59,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedOperator {
   private static final int BULK_KEYS = 300;
+  private static final int OVERSIZED_KEYS = 1_200;
   private static final int LEASES = 200;
   private static final long LOCK_TTL_SECONDS = 2;
+
+  private static final DeleteRangeRequest BULK_DELETION =
+      DeleteRangeRequest.newBuilder().setKey(bytes("/")).setRangeEnd(bytes("0")).build();
 
   private final SimulatedTakeover simulation;
   private final Set<String> coverage;
@@ -68,6 +73,10 @@ final class SimulatedOperator {
   private final NavigableMap<Long, List<Event>> recorded = new ConcurrentSkipListMap<>();
 
   private volatile long compactRevision;
+
+  /** Completes with the revision of the last oversized deletion, once its events are recorded. */
+  private volatile CompletableFuture<Long> oversized = CompletableFuture.completedFuture(0L);
+
   private int nextMember = 3;
 
   /**
@@ -109,12 +118,18 @@ final class SimulatedOperator {
     return compactRevision;
   }
 
+  /** Returns the revision of the last deletion that was too large for the mirror, or 0. */
+  long oversizedRevision() {
+    return oversized.join();
+  }
+
   /**
-   * Returns the events that a watcher missed because the source was compacted ahead of the mirror.
-   * Both revision bounds are exclusive. Returns null if there was no such compaction.
+   * Returns the events that a watcher missed because the source was compacted ahead of the mirror,
+   * or a deletion was too large. Both revision bounds are exclusive. Returns null if neither
+   * happened.
    */
   @Nullable List<Event> compactedEvents(long after, long compacted) {
-    return compacted <= after || compacted > compactRevision
+    return compacted <= after || compacted > Math.max(compactRevision, oversizedRevision() + 1)
         ? null
         : recorded.subMap(after, false, compacted, false).values().stream()
             .flatMap(List::stream)
@@ -134,8 +149,9 @@ final class SimulatedOperator {
       disarmAlarms();
       return;
     }
-    switch (random.nextInt(5)) {
+    switch (random.nextInt(6)) {
       case 0, 1 -> deleteAndCompact(random);
+      case 4 -> deleteMoreThanFitsInMemory(random);
       case 2 -> replaceMember();
       case 3 -> renewManyLeases(random);
       default -> forceByMistake(random);
@@ -149,19 +165,13 @@ final class SimulatedOperator {
   private void deleteAndCompact(SplittableRandom random) throws Exception {
     var kv = KVGrpc.newBlockingStub(simulation.source().client);
     try {
-      for (int first = 0; first < BULK_KEYS; first += 30) {
-        TxnRequest.Builder txn = TxnRequest.newBuilder();
-        IntStream.range(first, first + 30)
-            .forEach(i -> txn.addSuccess(SmallStore.op(SmallStore.request("/" + i, ""))));
-        var _ = kv.txn(txn.build());
-      }
+      fill(kv, BULK_KEYS);
       simulation.awaitCompleteCopy();
       for (SimulatedInstance instance : simulation.instances()) {
         instance.faults.watchesCut = true;
         instance.link.breakWatches();
       }
-      var bulk = DeleteRangeRequest.newBuilder().setKey(bytes("/")).setRangeEnd(bytes("0"));
-      var _ = kv.deleteRange(bulk.build());
+      var _ = kv.deleteRange(BULK_DELETION);
       long head = simulation.source().store.view().revision();
       for (int later = random.nextInt(3); later > 0; later--) {
         head = kv.put(SmallStore.request("later", "").build()).getHeader().getRevision();
@@ -172,6 +182,37 @@ final class SimulatedOperator {
     } finally {
       simulation.instances().forEach(instance -> instance.faults.watchesCut = false);
     }
+    sometimesCrash(random);
+  }
+
+  /** Deletes more keys than the mirror can apply from their events, and doesn't compact. */
+  private void deleteMoreThanFitsInMemory(SplittableRandom random) {
+    var kv = KVGrpc.newBlockingStub(simulation.source().client);
+    long before = oversizedRevision();
+    try {
+      fill(kv, OVERSIZED_KEYS);
+      oversized = new CompletableFuture<>();
+      long revision = kv.deleteRange(BULK_DELETION).getHeader().getRevision();
+      simulation.await("the record of the events", () -> recorded.containsKey(revision));
+      oversized.complete(revision);
+    } catch (StatusRuntimeException e) {
+      assertThat(SourceClient.is(e, EtcdError.CORRUPT)).as("%s is a late fence", e).isTrue();
+    } finally {
+      oversized.complete(before);
+    }
+    sometimesCrash(random);
+  }
+
+  private static void fill(KVGrpc.KVBlockingStub kv, int keys) {
+    for (int first = 0; first < keys; first += 30) {
+      TxnRequest.Builder txn = TxnRequest.newBuilder();
+      IntStream.range(first, first + 30)
+          .forEach(i -> txn.addSuccess(SmallStore.op(SmallStore.request("/" + i, ""))));
+      var _ = kv.txn(txn.build());
+    }
+  }
+
+  private void sometimesCrash(SplittableRandom random) {
     if (!simulation.faultFree && random.nextBoolean()) {
       Faults.delay(random, 100);
       simulation.anyInstance(random).crash();

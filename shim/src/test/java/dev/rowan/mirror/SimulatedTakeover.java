@@ -267,8 +267,11 @@ final class SimulatedTakeover implements AutoCloseable {
       if (row.id().equals(MirrorRows.OWNERSHIP)) {
         Ownership next = MirrorRows.ownership(Objects.requireNonNull(row.blob()));
         coverage.add(ownership.getPhase() + " to " + next.getPhase());
-        if (MirrorRows.isSourceCompactedPastMirror(next)) {
-          coverage.add("new copy");
+        if (MirrorRows.needsRecopy(next)) {
+          coverage.add(
+              next.getOvertakenAt() > operator.compactRevision()
+                  ? "oversized revision"
+                  : "new copy");
         }
         ownership = next;
         checkOneWriter();
@@ -392,7 +395,8 @@ final class SimulatedTakeover implements AutoCloseable {
   }
 
   /**
-   * Waits until the mirror has caught up with the source's last compaction and serves reads itself.
+   * Waits until the mirror has caught up with the source's last compaction or oversized deletion,
+   * and serves reads itself.
    */
   void awaitCompleteCopy() {
     await(
@@ -400,7 +404,8 @@ final class SimulatedTakeover implements AutoCloseable {
         () ->
             instances.stream()
                 .allMatch(each ->
-                    each.served.store.view().revision() >= operator.compactRevision()
+                    each.served.store.view().revision()
+                            >= Math.max(operator.compactRevision(), operator.oversizedRevision())
                         && !each.served.store.ownership().getIncomplete()));
   }
 

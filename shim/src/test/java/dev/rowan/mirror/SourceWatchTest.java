@@ -12,6 +12,8 @@ import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.mirror.source.SourceClient;
 import dev.rowan.mirror.source.SourceWatch;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
+import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.request.Command;
@@ -23,6 +25,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -74,7 +78,9 @@ class SourceWatchTest {
         write(300_000);
       }
       while (taken.size() < 80) {
-        watch.take(Duration.ofSeconds(1)).forEach(event -> taken.add(SourceWatch.revision(event)));
+        watch
+            .take(Duration.ofSeconds(1), _ -> true)
+            .forEach(event -> taken.add(SourceWatch.revision(event)));
         assertThat(taken.size()).isEven();
       }
     }
@@ -90,12 +96,60 @@ class SourceWatchTest {
 
     try (SourceWatch watch = SourceWatch.open(member, 2, directory)) {
       while (taken.size() < 4) {
-        watch.take(Duration.ofSeconds(1)).forEach(event -> taken.add(SourceWatch.revision(event)));
+        watch
+            .take(Duration.ofSeconds(1), _ -> true)
+            .forEach(event -> taken.add(SourceWatch.revision(event)));
         assertThat(taken.size()).isEven();
       }
     }
 
     assertThat(taken).containsExactly(2L, 2L, 3L, 3L);
+  }
+
+  @Test
+  void revisionWithoutRoomIsReportedAfterTheEarlierOnes() {
+    source.store.submit(new Command.Put(SmallStore.request("a", "").build())).join();
+    write(3_000_000);
+    write(3_000_000);
+    List<Long> taken = new ArrayList<>();
+
+    try (SourceWatch watch = SourceWatch.open(member, 2, directory, true)) {
+      assertThatExceptionOfType(SourceWatch.TooLarge.class)
+          .isThrownBy(() -> {
+            while (true) {
+              watch
+                  .take(
+                      Duration.ofSeconds(1), events -> SourceWatch.revision(events.getFirst()) < 4)
+                  .forEach(event -> taken.add(SourceWatch.revision(event)));
+            }
+          })
+          .matches(e -> e.revision == 4);
+    }
+
+    assertThat(taken).containsExactly(2L, 3L, 3L);
+  }
+
+  @Test
+  void fragmentedWatchDoesNotWaitForLargeDeletion() {
+    IntStream.range(0, 21_000)
+        .mapToObj(i -> new Command.Put(SmallStore.request("k" + i, "").build()))
+        .gather(Gatherers.windowFixed(500))
+        .forEach(puts ->
+            puts.stream().map(source.store::submit).toList().forEach(CompletableFuture::join));
+    var all =
+        DeleteRangeRequest.newBuilder().setKey(SourceClient.ALL).setRangeEnd(SourceClient.ALL);
+    long revision =
+        KVGrpc.newBlockingStub(source.client).deleteRange(all.build()).getHeader().getRevision();
+
+    try (SourceWatch watch = SourceWatch.open(member, revision, directory, true)) {
+      assertThatExceptionOfType(SourceWatch.TooLarge.class)
+          .isThrownBy(() -> {
+            while (true) {
+              assertThat(watch.take(Duration.ofSeconds(1), _ -> true)).isEmpty();
+            }
+          })
+          .matches(e -> e.revision == revision);
+    }
   }
 
   @Test
@@ -107,7 +161,7 @@ class SourceWatchTest {
       assertThatExceptionOfType(SourceWatch.Compacted.class)
           .isThrownBy(() -> {
             while (true) {
-              assertThat(watch.take(Duration.ofSeconds(1))).isEmpty();
+              assertThat(watch.take(Duration.ofSeconds(1), _ -> true)).isEmpty();
             }
           })
           .matches(e -> e.compactRevision == 4);
@@ -141,7 +195,7 @@ class SourceWatchTest {
   void watchFailsIfResponseComesFromAnotherCluster() {
     var stranger = new SourceClient(member.etcd, 1, Duration.ofMinutes(1));
     try (SourceWatch watch = SourceWatch.open(stranger, 2, directory)) {
-      assertThatThrownBy(() -> watch.take(Duration.ofMinutes(1)))
+      assertThatThrownBy(() -> watch.take(Duration.ofMinutes(1), _ -> true))
           .isInstanceOf(StatusRuntimeException.class)
           .hasMessageContaining("this store is a mirror of cluster 1");
     }
@@ -158,7 +212,7 @@ class SourceWatchTest {
             LiveEtcd.over(url, closed), SourceClient.ANY_CLUSTER, Duration.ofMinutes(1));
 
     try (SourceWatch watch = SourceWatch.open(gone, 2, directory)) {
-      assertThatThrownBy(() -> watch.take(Duration.ofMinutes(1)))
+      assertThatThrownBy(() -> watch.take(Duration.ofMinutes(1), _ -> true))
           .isInstanceOf(StatusRuntimeException.class);
     }
   }

@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
  *       every acknowledged lease.
  *   <li>A linearizable read sees every write that any server acknowledged before it.
  *   <li>A watch receives every revision exactly once and in order, and is terminated only when its
- *       server stops or the source is compacted past it.
+ *       server stops, the source is compacted past it, or a deletion is too large for the mirror.
  * </ol>
  */
 final class TakeoverPromises {

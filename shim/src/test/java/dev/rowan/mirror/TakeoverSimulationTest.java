@@ -70,7 +70,7 @@ class TakeoverSimulationTest {
           .contains("SWITCHING to OWN", "SWITCHING to FOLLOWING", "FROZEN to FOLLOWING")
           .contains("compaction", "direct compaction", "force")
           .contains("new copy", "replaced member", "many renewals", "mistaken force")
-          .contains("disarmed fence", "lock holders");
+          .contains("disarmed fence", "lock holders", "oversized revision");
     }
   }
 

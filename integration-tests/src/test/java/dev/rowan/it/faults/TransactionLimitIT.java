@@ -96,7 +96,7 @@ final class TransactionLimitIT {
   }
 
   @Test
-  void mirrorContinuesOnceTheLimitIsRaisedAboveItsSourcesDeletion() {
+  void mirrorRelaysRequestsUntilTheLimitIsRaisedAboveItsSourcesDeletion() {
     try (MariaDbServer database = limitedMariaDb();
         Server source = Rowan.overSqlite(FLAG);
         Server mirror =
@@ -107,14 +107,15 @@ final class TransactionLimitIT {
 
       var _ = direct.kv().deleteRange(ALL);
 
-      assertThat(mirror.process().awaitExit()).isOne();
-      assertThat(mirror.process().log())
-          .contains("max_binlog_cache_size", "raise that limit and restart Rowan");
+      await().until(() -> mirror.process().log().contains("copying the source again failed"));
+      assertThat(mirror.process().log()).contains("max_binlog_cache_size");
+      assertThat(count(client).getCount()).isZero();
+      var _ = client.kv().put(PutRequest.newBuilder().setKey(FIRST).build());
 
       database.execute("SET GLOBAL max_binlog_cache_size = " + 64 * LIMIT_BYTES);
-      mirror.process().startAgain();
 
-      await().ignoreExceptions().until(() -> count(client).getCount() == 0);
+      await().until(() -> mirror.process().log().contains("the mirror has caught up"));
+      assertThat(count(client).getCount()).isOne();
     }
   }
 

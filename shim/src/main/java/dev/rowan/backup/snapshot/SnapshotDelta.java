@@ -21,7 +21,8 @@ import java.util.Set;
 
 /**
  * The difference between a mirror and a later snapshot of its source. It is needed when the source
- * has been compacted past the mirror's revision. Not thread-safe.
+ * has been compacted past the mirror's revision, or has a revision that is too large to apply from
+ * its events. Not thread-safe.
  *
  * <p>The snapshot's rows keep their revisions. Some deleted keys leave no trace in the snapshot
  * because of the compaction. Their deletions are assigned the first free row IDs in the gap between
@@ -32,11 +33,16 @@ import java.util.Set;
  * snapshot, compacted at 20  a put at 2, c put at 12, b put at 21
  * difference                 b deleted at 6, c put at 12, b put at 21
  * </pre>
+ *
+ * <p>A large revision is copied with all its rows, but the mirror is compacted up to it, even if
+ * the source isn't. Other instances and the backup then start from the new state instead of reading
+ * that revision.
  */
 public final class SnapshotDelta {
   private final FileChannel content;
   private final long bytes;
   private final long afterRevision;
+  private final long sourceCompactRevision;
   private final long compactRevision;
   private final long revision;
   private final List<ByteString> deleted;
@@ -57,12 +63,14 @@ public final class SnapshotDelta {
       FileChannel content,
       long bytes,
       long afterRevision,
+      long sourceCompactRevision,
       long compactRevision,
       long revision,
       List<ByteString> deleted) {
     this.content = content;
     this.bytes = bytes;
     this.afterRevision = afterRevision;
+    this.sourceCompactRevision = sourceCompactRevision;
     this.compactRevision = compactRevision;
     this.revision = revision;
     this.deleted = deleted;
@@ -71,74 +79,96 @@ public final class SnapshotDelta {
   /**
    * Compares a snapshot with a mirror. This method blocks.
    *
+   * @param compactRevisionMin the revision up to which the mirror is compacted at least, which must
+   *     be later than the mirror's
    * @param content the snapshot file, which ends with its SHA-256 and must stay open until the
    *     difference has been written
    * @param name the name of the file, for use in messages
-   * @throws CommandException if the snapshot is damaged, or isn't compacted past the mirror's
-   *     revision
+   * @throws CommandException if the snapshot is damaged, or ends before that revision
    */
-  public static SnapshotDelta between(StoreView copy, FileChannel content, String name)
+  public static SnapshotDelta between(
+      StoreView copy, long compactRevisionMin, FileChannel content, String name)
       throws IOException, CommandException, LogException, Diverged {
     long bytes = Checksum.check(content, name, false);
     BoltReader file = BoltReader.of(content, bytes);
-    long compactRevision = SnapshotHeader.read(file).compactRevision();
-    if (compactRevision <= copy.revision()) {
-      throw new CommandException(name + " is older than the compaction");
-    }
-    var keys = new KeptKeys(copy, compactRevision);
-    var rows = new RestoredHistory(compactRevision, keys::add);
+    long compacted = SnapshotHeader.read(file).compactRevision();
+    var keys = new KeptKeys(copy, Math.max(compacted, copy.revision()));
+    var rows = new RestoredHistory(compacted, keys::add);
     file.forEach(EtcdBuckets.KEY, rows);
+    if (rows.revision() < compactRevisionMin) {
+      throw new CommandException(name + " is older than revision " + compactRevisionMin);
+    }
+    List<ByteString> deleted = keys.deleted();
     return new SnapshotDelta(
-        content, bytes, copy.revision(), compactRevision, rows.revision(), keys.deleted());
+        content,
+        bytes,
+        copy.revision(),
+        compacted,
+        Math.max(compacted, compactRevisionMin),
+        rows.revision(),
+        deleted);
   }
 
   /**
-   * Determines which of the mirror's keys still have a row in the snapshot, up to the compact
-   * revision.
+   * Determines which of the mirror's keys still have a row in the snapshot, up to the snapshot's
+   * compact revision or the mirror's revision, whichever is later.
    */
   private static final class KeptKeys {
+    /**
+     * The limit for {@link #unknown}, because an uncompacted snapshot can contain more deleted keys
+     * than fit in memory. Keys beyond it are checked by the comparison that follows each copy.
+     */
+    private static final int UNKNOWN_KEYS_MAX = 20_000;
+
     private final StoreView copy;
-    private final long compactRevision;
+    private final long lastRevision;
     private final long[] liveIds;
+
+    /** The mirror's keys that have a row in the snapshot, as indexes of {@link #liveIds}. */
+    private final BitSet seen = new BitSet();
+
+    /** Those whose last row so far is the mirror's row, or is later than the mirror's revision. */
     private final BitSet kept = new BitSet();
 
-    /**
-     * The keys whose last row read from the snapshot differs from the mirror's row. Rows after the
-     * mirror's revision don't count as differences.
-     */
-    private final Set<ByteString> differing = new HashSet<>();
+    /** The hash codes of the keys that the mirror lacks, although the snapshot has them so far. */
+    private final Set<Integer> unknown = new HashSet<>();
 
-    KeptKeys(StoreView copy, long compactRevision) {
+    KeptKeys(StoreView copy, long lastRevision) {
       this.copy = copy;
-      this.compactRevision = compactRevision;
+      this.lastRevision = lastRevision;
       liveIds = copy.liveRows().sorted().toArray();
     }
 
+    /**
+     * Compares a row with the mirror. A mismatch doesn't prove divergence yet, because the source
+     * may not have compacted the row, in which case a later row for the same key follows.
+     */
     void add(LogRow row) {
-      if (row.revision() > compactRevision) {
+      if (row.revision() > lastRevision) {
         return;
       }
       long live = copy.rowAt(row.key(), copy.revision());
       boolean later = row.revision() > copy.revision();
-      boolean same = row.deleted() ? live <= 0 : live > 0 && RowId.revision(live) == row.revision();
-      if (!later && !same) {
-        // A mismatch doesn't prove divergence yet. The row may be left over from an unfinished
-        // compaction, in which case a later row for the same key follows.
-        differing.add(ByteString.copyFrom(row.key().toByteArray()));
-        return;
-      }
-      differing.remove(row.key());
       if (live > 0) {
-        kept.set(Arrays.binarySearch(liveIds, live));
+        int index = Arrays.binarySearch(liveIds, live);
+        seen.set(index);
+        kept.set(index, later || (!row.deleted() && RowId.revision(live) == row.revision()));
+      } else if (later || row.deleted()) {
+        unknown.remove(row.key().hashCode());
+      } else if (unknown.size() < UNKNOWN_KEYS_MAX) {
+        unknown.add(row.key().hashCode());
       }
     }
 
     List<ByteString> deleted() throws Diverged {
-      if (!differing.isEmpty()) {
+      // Without a gap, no compaction can explain why the snapshot lacks a key.
+      int expected = lastRevision > copy.revision() ? seen.cardinality() : liveIds.length;
+      int different = expected - kept.cardinality() + unknown.size();
+      if (different > 0) {
         throw new Diverged(
             ("%d keys have different changes in the source and in the mirror up to "
                     + "revision %d")
-                .formatted(differing.size(), copy.revision()));
+                .formatted(different, copy.revision()));
       }
       List<ByteString> deleted = new ArrayList<>();
       copy.forEachKey((key, id) -> {
@@ -155,9 +185,9 @@ public final class SnapshotDelta {
     return afterRevision;
   }
 
-  /** Returns the snapshot's compact revision, which is the first revision after the gap. */
-  public long compactRevision() {
-    return compactRevision;
+  /** Returns the first revision after the gap, which may be empty. */
+  public long untilRevision() {
+    return Math.max(sourceCompactRevision, afterRevision + 1);
   }
 
   /** Returns the snapshot's latest revision. */
@@ -174,8 +204,8 @@ public final class SnapshotDelta {
     var target = new Writer(new RowBatcher(bulkLoad));
     try {
       BoltReader file = BoltReader.of(content, bytes);
-      file.forEach(EtcdBuckets.KEY, new RestoredHistory(compactRevision, target::add));
-      target.addDeletionsBefore(RowId.first(compactRevision + 1));
+      file.forEach(EtcdBuckets.KEY, new RestoredHistory(sourceCompactRevision, target::add));
+      target.addDeletionsBefore(RowId.first(sourceCompactRevision + 1));
       // Meta rows are written last, because other instances have to wait for the locks on those
       // rows.
       SnapshotBucket leases = SnapshotBucket.LEASE;

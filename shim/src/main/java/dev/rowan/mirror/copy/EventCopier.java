@@ -69,6 +69,9 @@ public final class EventCopier implements AutoCloseable {
    */
   private boolean fragments;
 
+  /** The revision that the last watch failed on because it was too large, or 0. */
+  private long oversizedRevision;
+
   /**
    * The number of consecutive watches that were abandoned as stalled. Each one doubles the time
    * after which the next watch is considered stalled.
@@ -150,13 +153,17 @@ public final class EventCopier implements AutoCloseable {
 
   /**
    * Returns the current watch, opening one if necessary. A new watch starts at the mirror's latest
-   * revision, so that the store can check the source's events for that revision against its own.
+   * revision, so that the store can check the source's events for that revision against its own,
+   * unless there are too many.
    */
   private @Nullable SourceWatch watch(Ownership ownership) {
     SourceClient member = watch == null ? source.ready(ownership) : null;
     if (member != null) {
       SourceClient own = source.openSecondConnection(member, ownership);
-      watch = SourceWatch.open(own, copy.revision(), directory, fragments);
+      long latest = copy.revision();
+      long first = latest == oversizedRevision ? latest + 1 : latest;
+      oversizedRevision = 0;
+      watch = SourceWatch.open(own, first, directory, fragments);
       watch.takeOwnershipOfConnection();
       watchedWith = member;
     }
@@ -165,7 +172,7 @@ public final class EventCopier implements AutoCloseable {
 
   private List<Event> take(SourceWatch open, Ownership ownership) throws InterruptedException {
     try {
-      List<Event> events = open.take(timing.retry());
+      List<Event> events = open.take(timing.retry(), copy.mirrorStore::canApply);
       if (!events.isEmpty()) {
         stalledWatches = 0;
       } else if (isStalled(open, ownership)) {
@@ -180,8 +187,14 @@ public final class EventCopier implements AutoCloseable {
       }
       return events;
     } catch (SourceWatch.Compacted e) {
-      close();
-      noteOvertaken(e.compactRevision);
+      // Restarting the watch at the compact revision isn't safe, because etcd before 3.5.16 omits
+      // that revision's deletions.
+      requestRecopy(e.compactRevision, "the source was compacted past the copy");
+      return List.of();
+    } catch (SourceWatch.TooLarge e) {
+      oversizedRevision = e.revision;
+      fragments = false;
+      requestRecopy(e.revision, "a revision of the source is too large to apply");
       return List.of();
     } catch (StatusRuntimeException e) {
       close();
@@ -220,14 +233,12 @@ public final class EventCopier implements AutoCloseable {
   }
 
   /**
-   * Records that the source has compacted revisions that the mirror is missing, so that reads are
-   * forwarded to the source. Nothing is recorded if another instance copies those revisions in the
-   * meantime.
-   *
-   * <p>Restarting the watch at the compact revision isn't safe, because etcd before 3.5.16 omits
-   * that revision's deletions.
+   * Closes the watch, and records that the mirror needs a snapshot to reach a revision, so that
+   * reads are forwarded to the source. Nothing is recorded if the mirror already has that revision,
+   * or another instance copies it in the meantime.
    */
-  private void noteOvertaken(long compactRevision) throws InterruptedException {
+  private void requestRecopy(long compactRevision, String cause) throws InterruptedException {
+    close();
     for (long seen = 0;
         copy.store.isShared() && copy.revision() < compactRevision && seen < copy.revision(); ) {
       seen = copy.revision();
@@ -241,9 +252,7 @@ public final class EventCopier implements AutoCloseable {
       log.atWarn()
           .addKeyValue("compactRevision", compactRevision)
           .addKeyValue("revision", copy.revision())
-          .log(
-              "the source was compacted past the copy, so reads are forwarded to the source until"
-                  + " it has been copied again");
+          .log(cause + ", so reads are forwarded to the source until it has been copied again");
     }
   }
 
@@ -274,7 +283,7 @@ public final class EventCopier implements AutoCloseable {
       // retry would only fill the queue.
       Duration atMost =
           timing.requestMax().multipliedBy(1 + pendingEvents.size() / EVENTS_PER_TIMEOUT);
-      return BlockingCalls.await(copy.mirrorStore.submit(command, atMost));
+      return BlockingCalls.await(copy.mirrorStore.append(command, atMost));
     } catch (EtcdException e) {
       return switch (e.error()) {
         case OWNER_CHANGED -> Set.of();
@@ -282,7 +291,11 @@ public final class EventCopier implements AutoCloseable {
             throw SourceLostException.diverged(
                 "the source's events are inconsistent with the mirror; see the previous "
                     + "log line");
-        case REFUSED -> throw SourceLostException.refused();
+        case REFUSED -> {
+          long last = SourceWatch.revision(pendingEvents.getLast());
+          requestRecopy(last, "the database refuses a revision of the source");
+          yield Set.of();
+        }
         case INTERNAL ->
             throw new SourceLostException("the store cannot accept the source's next revision");
         default -> throw e;

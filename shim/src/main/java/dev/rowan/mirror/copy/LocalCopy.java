@@ -94,8 +94,7 @@ public final class LocalCopy {
    * it waits at most for the last revision that was copied before the takeover.
    *
    * @param expectedOwnership the ownership that was in effect when the source reported the revision
-   * @return a future that fails with OWNER_CHANGED if the source compacts revisions that the mirror
-   *     still needs
+   * @return a future that fails with OWNER_CHANGED if the mirror needs a new copy
    */
   public CompletableFuture<Void> awaitRevision(Ownership expectedOwnership, long revision) {
     var waiter =
@@ -106,7 +105,7 @@ public final class LocalCopy {
             new CompletableFuture<>());
     synchronized (waiters) {
       if (!isReached(waiter)) {
-        if (MirrorRows.isSourceCompactedPastMirror(ownership())) {
+        if (MirrorRows.needsRecopy(ownership())) {
           return CompletableFuture.failedFuture(EtcdError.OWNER_CHANGED.exception());
         }
         waiters.add(waiter);
@@ -146,7 +145,7 @@ public final class LocalCopy {
       while (!waiters.isEmpty() && isReached(waiters.element())) {
         reached.add(waiters.remove());
       }
-      if (MirrorRows.isSourceCompactedPastMirror(ownership())) {
+      if (MirrorRows.needsRecopy(ownership())) {
         overtaken.addAll(waiters);
         waiters.clear();
       }

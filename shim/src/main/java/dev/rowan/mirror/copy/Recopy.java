@@ -31,10 +31,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings a mirror up to date after the source has compacted revisions that the mirror is missing.
- * It downloads a new snapshot, and applies the differences in one transaction. The mirror is
- * therefore always in a state that the source once had. Runs on the thread of the {@link
- * EventCopier}.
+ * Brings a mirror up to date if the source's events can't, because the source has compacted them or
+ * one revision is too large. It downloads a new snapshot, and applies the differences in one
+ * transaction. The mirror is therefore always in a state that the source once had. Runs on the
+ * thread of the {@link EventCopier}.
  */
 public final class Recopy {
   private static final Logger log = LoggerFactory.getLogger(Recopy.class);
@@ -69,7 +69,7 @@ public final class Recopy {
   private final Path directory;
   private final AtomicLong finished = new AtomicLong();
 
-  /** The source's last observed compact revision, and the time at which it was observed. */
+  /** The revision that the copy must reach, and the time at which this instance learned of it. */
   private long overtakenAt;
 
   private long noticedNanos;
@@ -237,7 +237,8 @@ public final class Recopy {
       if (view.revision() >= now.getOvertakenAt()) {
         return; // Another instance finished the recopy first.
       }
-      SnapshotDelta delta = SnapshotDelta.between(view, snapshot.channel(), name);
+      SnapshotDelta delta =
+          SnapshotDelta.between(view, now.getOvertakenAt(), snapshot.channel(), name);
       List<MetaRow> notes = List.of(gapsWith(delta), CopyCheck.UNVERIFIED);
       try {
         copy.mirrorStore.extend(view.revision(), bulkLoad -> delta.write(bulkLoad, notes));
@@ -250,7 +251,7 @@ public final class Recopy {
       finished.incrementAndGet();
       log.atInfo()
           .addKeyValue("gapAfterRevision", delta.afterRevision())
-          .addKeyValue("gapUntilRevision", delta.compactRevision())
+          .addKeyValue("gapUntilRevision", delta.untilRevision())
           .addKeyValue("revision", delta.revision())
           .log("copied the source again");
       return;
@@ -263,7 +264,7 @@ public final class Recopy {
     gaps.add(
         CopyGap.newBuilder()
             .setAfterRevision(delta.afterRevision())
-            .setUntilRevision(delta.compactRevision())
+            .setUntilRevision(delta.untilRevision())
             .build());
     if (gaps.size() > GAPS_MAX) {
       long after = gaps.removeFirst().getAfterRevision();

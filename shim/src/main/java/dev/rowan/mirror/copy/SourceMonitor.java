@@ -94,7 +94,7 @@ public final class SourceMonitor {
       learnMembers(member, ownership);
       memberListSource = member;
       nextComparison = timing.clock().after(timing.compare());
-      if (!MirrorRows.isSourceCompactedPastMirror(ownership)) {
+      if (!MirrorRows.needsRecopy(ownership)) {
         new SourceLeases(copy, member).copyAll(ownership, false);
       }
     }
@@ -144,7 +144,7 @@ public final class SourceMonitor {
    * source's current revision, which includes all writes acknowledged before the first step.
    */
   private void catchUp(SourceClient member, Ownership seen) throws InterruptedException {
-    if (!MirrorRows.isSourceCompactedPastMirror(seen)) {
+    if (!MirrorRows.needsRecopy(seen)) {
       BlockingCalls.await(copy.awaitRevision(seen, member.revision()));
       // Leases are copied separately because grants and revocations produce no watch events.
       new SourceLeases(copy, member).copyAll(seen, false);

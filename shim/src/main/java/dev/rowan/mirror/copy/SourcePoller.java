@@ -218,7 +218,7 @@ public final class SourcePoller {
       // A snapshot download can itself delay the polls, and a change of member would abort it.
       if (member != null
           && Status.fromThrowable(e).getCode() == Status.Code.DEADLINE_EXCEEDED
-          && !MirrorRows.isSourceCompactedPastMirror(ownership)) {
+          && !MirrorRows.needsRecopy(ownership)) {
         source.avoid(member);
       } else if (member != null) {
         source.failed(member);

@@ -7,6 +7,7 @@ import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
 import dev.rowan.proto.etcdserverpb.WatchResponse;
 import dev.rowan.proto.mvccpb.Event;
+import dev.rowan.store.MirrorStore;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.io.IOException;
@@ -17,7 +18,7 @@ import java.util.function.Consumer;
  * Parses watch responses, and splits large ones into fragments while parsing. This way the heap
  * holds only one fragment at a time, even when a catch-up response contains a gigabyte of events.
  *
- * @param bytesMax the maximum total size of a fragment's events, unless it contains only one event
+ * @param bytesMax the heap for a fragment's events, unless it contains only one event
  * @param earlier receives all fragments except the last, which is returned as the parsed response
  */
 record ResponseSplitter(long bytesMax, Consumer<WatchResponse> earlier)
@@ -50,7 +51,7 @@ record ResponseSplitter(long bytesMax, Consumer<WatchResponse> earlier)
         }
         Event event = in.readMessage(Event.parser(), ExtensionRegistryLite.getEmptyRegistry());
         response.addEvents(event);
-        bytes += event.getSerializedSize();
+        bytes += event.getSerializedSize() + MirrorStore.EVENT_BYTES;
       }
       return response.build();
     } catch (IOException e) {

@@ -7,9 +7,11 @@ import dev.rowan.proto.etcdserverpb.WatchGrpc;
 import dev.rowan.proto.etcdserverpb.WatchRequest;
 import dev.rowan.proto.etcdserverpb.WatchResponse;
 import dev.rowan.proto.mvccpb.Event;
+import dev.rowan.store.MirrorStore;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Deadline;
 import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.support.Memory;
 import io.grpc.CallOptions;
 import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;
@@ -32,6 +34,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,10 +52,10 @@ public final class SourceWatch
   private static final Logger log = LoggerFactory.getLogger(SourceWatch.class);
 
   /**
-   * The size limit for the responses buffered in memory. It also limits the events returned by one
-   * call of {@link #take}.
+   * The heap for the responses buffered in memory. It also limits the events returned by one call
+   * of {@link #take}, unless they belong to one revision.
    */
-  private static final long MEMORY_BYTES_MAX = 4L << 20;
+  private static final long MEMORY_BYTES_MAX = Math.min(4L << 20, Memory.HEAP_BYTES / 32);
 
   /**
    * The maximum size of one response. gRPC buffers a response off-heap until it has arrived
@@ -70,7 +73,14 @@ public final class SourceWatch
   /** The number of responses that gRPC reads ahead, to avoid a thread switch for every response. */
   private static final int RESPONSES_AHEAD = 32;
 
+  /**
+   * The most events of one revision that a watch with fragmented responses waits for. etcd then
+   * sends only a few thousand deletions a second, so clients' requests would time out meanwhile.
+   */
+  private static final int FRAGMENTED_EVENTS_MAX = 20_000;
+
   public final SourceClient member;
+  private final boolean fragmented;
   private final Path directory;
   private final Deque<WatchResponse> memory = new ArrayDeque<>();
   private long memoryBytes;
@@ -107,8 +117,23 @@ public final class SourceWatch
     }
   }
 
-  private SourceWatch(SourceClient member, Path directory) {
+  /** Indicates that a revision has too many events to wait for, or to fit in memory. */
+  public static final class TooLarge extends StatusRuntimeException {
+    private static final long serialVersionUID = 1;
+
+    public final long revision;
+
+    TooLarge(long revision) {
+      super(
+          Status.RESOURCE_EXHAUSTED.withDescription(
+              "the source's revision " + revision + " changes too many keys"));
+      this.revision = revision;
+    }
+  }
+
+  private SourceWatch(SourceClient member, boolean fragmented, Path directory) {
     this.member = member;
+    this.fragmented = fragmented;
     this.directory = directory;
   }
 
@@ -145,7 +170,7 @@ public final class SourceWatch
 
   private static SourceWatch open(
       SourceClient member, WatchCreateRequest.Builder create, Path directory) {
-    var watch = new SourceWatch(member, directory);
+    var watch = new SourceWatch(member, create.getFragment(), directory);
     MethodDescriptor<WatchRequest, WatchResponse> whole = WatchGrpc.getWatchMethod();
     var parts = new ResponseSplitter(MEMORY_BYTES_MAX, watch::add);
     CallOptions options =
@@ -212,8 +237,7 @@ public final class SourceWatch
     active.set(true);
     try {
       if (file == null && memoryBytes < MEMORY_BYTES_MAX) {
-        memory.add(response);
-        memoryBytes += response.getSerializedSize();
+        buffer(response);
       } else {
         write(response);
       }
@@ -221,6 +245,15 @@ public final class SourceWatch
     } catch (IOException e) {
       end(unavailable("buffering the source's events in a file: " + e.getMessage()));
     }
+  }
+
+  private void buffer(WatchResponse response) {
+    memory.add(response);
+    memoryBytes += heapBytes(response);
+  }
+
+  private static long heapBytes(WatchResponse response) {
+    return response.getSerializedSize() + response.getEventsCount() * MirrorStore.EVENT_BYTES;
   }
 
   private void write(WatchResponse response) throws IOException {
@@ -262,20 +295,30 @@ public final class SourceWatch
    * Removes and returns the next events in order. The events of one revision are always returned
    * together.
    *
+   * @param fits tests whether there is memory for the events that a revision has so far
    * @return the events, or an empty list if none arrived in time
+   * @throws TooLarge if the next revision fails that test, or would take too long to arrive. The
+   *     watch must then be closed
    * @throws StatusRuntimeException if the watch has terminated and all its events have been
    *     consumed
    */
-  public List<Event> take(Duration atMost) throws InterruptedException {
+  public List<Event> take(Duration atMost, Predicate<List<Event>> fits)
+      throws InterruptedException {
     List<Event> events = unfinished;
     boolean fragment = true;
     for (WatchResponse response : responses(atMost)) {
       events.addAll(response.getEventsList());
       fragment = response.getEventsCount() == 0 ? fragment : response.getFragment();
     }
-    if (fragment
-        && !events.isEmpty()
-        && revision(events.getFirst()) == revision(events.getLast())) {
+    int first = 0;
+    while (first < events.size() && revision(events.get(first)) == revision(events.getFirst())) {
+      first++;
+    }
+    if ((fragmented && first > FRAGMENTED_EVENTS_MAX)
+        || (first > 0 && !fits.test(events.subList(0, first)))) {
+      throw new TooLarge(revision(events.getFirst()));
+    }
+    if (fragment && first == events.size()) {
       return List.of();
     }
     int whole = events.size();
@@ -334,7 +377,7 @@ public final class SourceWatch
     // A cancellation isn't reported until the events before it have been consumed.
     while (!memory.isEmpty() && (taken.isEmpty() || !memory.getFirst().getCanceled())) {
       WatchResponse response = memory.remove();
-      memoryBytes -= response.getSerializedSize();
+      memoryBytes -= heapBytes(response);
       taken.add(checked(response));
     }
     if (taken.isEmpty() && terminationCause != null) {
@@ -361,9 +404,7 @@ public final class SourceWatch
   private void readFile() {
     try {
       while (readBytes < writtenBytes && memoryBytes < MEMORY_BYTES_MAX) {
-        WatchResponse response = WatchResponse.parseFrom(read(read(Integer.BYTES).getInt()));
-        memory.add(response);
-        memoryBytes += response.getSerializedSize();
+        buffer(WatchResponse.parseFrom(read(read(Integer.BYTES).getInt())));
       }
     } catch (IOException e) {
       end(unavailable("reading the source's events from a file: " + e.getMessage()));

@@ -171,7 +171,7 @@ public final class DirectWrites {
     Observed seen = new Observed(member.revision() + 1);
     try (SourceWatch watch = SourceWatch.withPrevious(member, seen.first, directory)) {
       for (Deadline end = timing.clock().after(time); !end.hasPassed(); ) {
-        seen.add(watch.take(end.remaining()));
+        seen.add(watch.take(end.remaining(), copy.mirrorStore::canApply));
       }
       // The watch may be lagging, so wait until it has reached the source's current revision before
       // concluding that there were no writes.
@@ -180,7 +180,7 @@ public final class DirectWrites {
         if (end.hasPassed()) {
           throw EtcdError.TIMED_OUT.exception();
         }
-        seen.add(watch.take(timing.retry()));
+        seen.add(watch.take(timing.retry(), copy.mirrorStore::canApply));
       }
     }
     return seen;
@@ -272,7 +272,7 @@ public final class DirectWrites {
     try (SourceWatch watch = SourceWatch.open(member, revision, directory)) {
       Deadline end = timing.responseDeadline();
       while (!end.hasPassed()) {
-        List<Event> events = watch.take(timing.retry());
+        List<Event> events = watch.take(timing.retry(), copy.mirrorStore::canApply);
         if (!events.isEmpty()) {
           return describeKey(events.getFirst().getKv().getKey());
         }

@@ -135,7 +135,7 @@ public final class Switch {
         copy.revision(),
         lag.revisions(),
         lag.time().toMillis() / 1000.0,
-        ownership.getIncomplete() ? "; copying it again after its compaction" : "",
+        ownership.getIncomplete() ? "; copying it again" : "",
         ownership.getSourceAuthenticates()
             ? "; not serving, because the source has authentication on"
             : "");

@@ -232,7 +232,7 @@ final class Problems {
     }
     if (follow.getRecopying()) {
       add(
-          "The source was compacted past the mirror, and is being copied again.",
+          "The mirror is copying its source again.",
           "Wait for the copy before you switch. The source serves reads until then.");
     } else if (follow.getLagMs() > MIRROR_LAG_MAX.toMillis()) {
       add(

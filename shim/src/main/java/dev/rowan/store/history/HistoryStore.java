@@ -157,6 +157,7 @@ public final class HistoryStore {
    */
   private List<CopyGap> gapsBetween(long after, long through) {
     return gaps.get().stream()
+        .filter(gap -> gap.getAfterRevision() + 1 < gap.getUntilRevision())
         .filter(gap -> gap.getAfterRevision() < through && after + 1 < gap.getUntilRevision())
         .toList();
   }

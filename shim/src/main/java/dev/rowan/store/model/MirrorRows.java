@@ -72,10 +72,10 @@ public final class MirrorRows {
   }
 
   /**
-   * Returns whether reads are served by the source, because the source was compacted past the
-   * mirror's revision.
+   * Returns whether reads are served by the source, because the mirror can't continue from the
+   * source's events and needs a new copy.
    */
-  public static boolean isSourceCompactedPastMirror(Ownership ownership) {
+  public static boolean needsRecopy(Ownership ownership) {
     return follows(ownership) && ownership.getOvertakenAt() != 0;
   }
 

@@ -200,7 +200,7 @@ public final class WatchHub implements CommitListener, AutoCloseable {
 
   /**
    * Cancels watchers as if the store had already been compacted at the given revision. A mirror
-   * calls this when its source has been compacted past it.
+   * calls this when it needs a new copy of its source.
    */
   public void skipTo(long compactRevision) {
     execute(open -> open.skipTo(compactRevision));

@@ -16,8 +16,8 @@ final class WatchStreams {
   private final Set<WatchStream> streams = new LinkedHashSet<>();
 
   /**
-   * The revision at which a mirror's source was compacted past the mirror, or 0 if that hasn't
-   * happened. The mirror will never receive the events that it missed before this revision.
+   * The revision at which a mirror's new copy will be compacted, or 0 if it has never needed one.
+   * The mirror will never receive the events that it missed before this revision.
    */
   private long skippedTo;
 
