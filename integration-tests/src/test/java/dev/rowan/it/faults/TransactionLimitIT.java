@@ -119,6 +119,42 @@ final class TransactionLimitIT {
     }
   }
 
+  /** The limit keeps the copy from finishing before the database stops. */
+  @Test
+  void mirrorDownloadsNoSnapshotsWhileItsDatabaseIsDown() {
+    String download = "\"copying the source again\"";
+    String failure = "\"task\":\"events\"";
+    try (MariaDbServer database = limitedMariaDb();
+        Server source = Rowan.overSqlite(FLAG);
+        Server mirror =
+            Rowan.over(database.newDatabase(), FLAG, "--follow=http://127.0.0.1:" + source.port());
+        Client direct = source.client();
+        Client client = mirror.client()) {
+      fill(client, 1, 3600);
+      var _ = direct.kv().deleteRange(ALL);
+      await().until(() -> logged(mirror, download) > 0);
+
+      database.kill();
+
+      // An attempt that was already running may still download a snapshot before it fails.
+      long earlier = logged(mirror, failure);
+      await().until(() -> logged(mirror, failure) > earlier);
+      long downloads = logged(mirror, download);
+      await().until(() -> logged(mirror, failure) > earlier + 1);
+      assertThat(logged(mirror, download)).isEqualTo(downloads);
+
+      database.startAgain();
+      database.execute("SET GLOBAL max_binlog_cache_size = " + 64 * LIMIT_BYTES);
+
+      await().until(() -> logged(mirror, "the mirror has caught up") > 0);
+      assertThat(count(client).getCount()).isZero();
+    }
+  }
+
+  private static long logged(Server server, String text) {
+    return server.process().log().lines().filter(line -> line.contains(text)).count();
+  }
+
   @Test
   void leaseAboveTheLimitExpiresInParts() {
     try (MariaDbServer database = limitedMariaDb();

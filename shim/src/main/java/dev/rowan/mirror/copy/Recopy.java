@@ -117,6 +117,10 @@ public final class Recopy {
     if (!isDue(ownership) || inUse == null) {
       return null;
     }
+    // This read fails while the database is down, when a download would only burden the source.
+    if (BlockingCalls.await(copy.currentOwnership()).getOvertakenAt() <= copy.revision()) {
+      return null; // The database already has the new copy.
+    }
     copy.divergence.check(ownership.getOvertakenAt());
     SourceClient member = source.openSecondConnection(inUse, ownership);
     SourceWatch watch = null;
