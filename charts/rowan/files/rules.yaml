@@ -298,7 +298,7 @@ groups:
           severity: critical
         annotations:
           summary: Rowan at {{ $labels.instance }} is lagging behind the source that it mirrors.
-          description: The mirror has been lagging for {{ $value | humanizeDuration }}. Writes and linearizable reads block or fail.
+          description: The mirror has been lagging for {{ $value | humanizeDuration }}. Watches are delayed, and writes and linearizable reads may block or fail.
           runbook: docs/troubleshooting.md#a-mirror-fails
       - alert: RowanFrozen
         expr: rowan_follow_phase > 1

@@ -14,12 +14,14 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A TCP proxy on the loopback interface that adds latency without limiting bandwidth. Thread-safe.
+ * A TCP proxy on the loopback interface that adds latency, and can limit the bandwidth of each
+ * connection. Thread-safe.
  */
 public final class SlowLink implements AutoCloseable {
   private final ServerSocket listener;
   private final int target;
   private final long delayNanos;
+  private volatile long bytesPerSecond = Long.MAX_VALUE;
 
   /** A chunk of bytes in transit. An empty chunk marks the end of the stream. */
   private record Packet(ByteString bytes, long dueNanos) {}
@@ -38,6 +40,10 @@ public final class SlowLink implements AutoCloseable {
 
   public int port() {
     return listener.getLocalPort();
+  }
+
+  public void limit(long bytesPerSecond) {
+    this.bytesPerSecond = bytesPerSecond;
   }
 
   private interface Work {
@@ -78,12 +84,13 @@ public final class SlowLink implements AutoCloseable {
   }
 
   private void receive(Socket from, Queue<Packet> packets) throws IOException {
-    byte[] buffer = new byte[1 << 16];
+    byte[] buffer = new byte[1 << 14];
     try {
       InputStream in = from.getInputStream();
       for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
         packets.add(
             new Packet(ByteString.copyFrom(buffer, 0, read), System.nanoTime() + delayNanos));
+        LockSupport.parkNanos(read * 1_000_000_000L / bytesPerSecond);
       }
     } finally {
       packets.add(new Packet(ByteString.EMPTY, 0));

@@ -96,7 +96,7 @@ enum CommandFlag {
       SWITCH),
   ACCEPT_INCOMPLETE(
       "accept-incomplete",
-      "With --force: take over while the source is being recopied, losing writes not yet "
+      "With --force: take over although the mirror is incomplete, losing writes not yet "
           + "copied.",
       SWITCH),
   FREEZE(

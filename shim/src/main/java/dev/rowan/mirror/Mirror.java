@@ -65,6 +65,12 @@ import org.slf4j.LoggerFactory;
 public final class Mirror implements Upstream, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Mirror.class);
 
+  /**
+   * The lag up to which a mirror is healthy while it waits for slow events, as a multiple of {@link
+   * MirrorTiming#compare}. In production, this is five minutes.
+   */
+  private static final int DELAY_INTERVALS_MAX = 30;
+
   private final LocalCopy copy;
   private final Source source;
   private final Lag lag;
@@ -203,7 +209,7 @@ public final class Mirror implements Upstream, AutoCloseable {
         () -> former.hasChanged() ? 1 : 0,
         "rowan_follow_source_changed");
     register.gauge(
-        "1 while the source is being copied again, else 0.",
+        "1 while the mirror is incomplete, because the source is being copied again or its events are slow to arrive, else 0.",
         () -> copy.ownership().getIncomplete() ? 1 : 0,
         "rowan_follow_recopying");
     register.counter(
@@ -251,7 +257,16 @@ public final class Mirror implements Upstream, AutoCloseable {
 
   @Override
   public boolean hasLeader() {
-    return reachesSource() && !(MirrorRows.follows(copy.ownership()) && recopy.isFailing());
+    return reachesSource() && !isFailingToCatchUp();
+  }
+
+  /** Returns whether requests bypass a mirror whose watches may remain stale indefinitely. */
+  private boolean isFailingToCatchUp() {
+    Ownership ownership = copy.ownership();
+    return MirrorRows.needsRecopy(ownership)
+        ? recopy.isFailing()
+        : MirrorRows.isBypassed(ownership)
+            && lag.time().compareTo(timing.compare().multipliedBy(DELAY_INTERVALS_MAX)) > 0;
   }
 
   private boolean reachesSource() {

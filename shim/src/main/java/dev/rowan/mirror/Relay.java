@@ -55,7 +55,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * OWN         this store applies the command
  * FOLLOWING   the source applies it; the response waits until the mirror has the result,
- *             unless the mirror needs a new copy
+ *             unless the mirror is bypassed
  * SWITCHING   the command waits, unless it renews a lease
  * FROZEN      writes wait, and so do renewals, because an etcd cluster that is restored from
  *             this store would miss them
@@ -139,9 +139,7 @@ final class Relay implements AutoCloseable {
     final StreamObserver<R> reply;
     private final Deadline frozenUntil = timing.clock().after(FROZEN_WAIT_MAX);
 
-    /**
-     * Null unless the command is a read. Reads are relayed only while the mirror needs a new copy.
-     */
+    /** Null unless the command is a read. Reads are relayed only while the mirror is bypassed. */
     final @Nullable RelayedRead read;
 
     Call(Command.OfClient<R> command, Caller caller, StreamObserver<R> reply) {
@@ -432,7 +430,7 @@ final class Relay implements AutoCloseable {
   /**
    * Forwards the source's response to the client, unless a change of ownership has invalidated it.
    *
-   * @param copied whether the mirror reached the response's revision; false if it needs a new copy
+   * @param copied whether the mirror reached the response's revision; false if it is bypassed
    */
   private <R> void answer(
       Call<R> call, R response, boolean copied, Ownership sentOwnership, Ownership now) {
@@ -440,7 +438,7 @@ final class Relay implements AutoCloseable {
     boolean switched = now.getTakeovers() != sentOwnership.getTakeovers();
     if (switched && call.isRepeatable()) {
       route(call);
-    } else if (!switched && !copied && !MirrorRows.needsRecopy(now)) {
+    } else if (!switched && !copied && !MirrorRows.isBypassed(now)) {
       awaitCopy(call, response, sentOwnership);
     } else if (isPreserved(revision, sentOwnership, now)) {
       if (!copied) {
@@ -470,8 +468,8 @@ final class Relay implements AutoCloseable {
    */
   private CompletableFuture<Void> copyEventlessEffects(
       Command.OfClient<?> command, Object response, Ownership sentOwnership) {
-    if (MirrorRows.needsRecopy(copy.ownership())) {
-      // The mirror is about to be recopied from a snapshot. A commit here would force the recopy to
+    if (MirrorRows.isBypassed(copy.ownership())) {
+      // The mirror copies these effects when it catches up. A commit here would force a recopy to
       // wait or to start over.
       return CompletableFuture.failedFuture(EtcdError.OWNER_CHANGED.exception());
     }

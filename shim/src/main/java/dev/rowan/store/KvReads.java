@@ -179,18 +179,21 @@ record KvReads(
    * Sends a range in chunks.
    *
    * @param chunkBytes the target size of a chunk
+   * @param rejected receives the error if the read is rejected before it has started
    */
   void rangeStream(
       RangeRequest request,
       int chunkBytes,
       Credentials credentials,
-      ServerCallStreamObserver<RangeStreamResponse> call) {
+      ServerCallStreamObserver<RangeStreamResponse> call,
+      StreamObserver<?> rejected) {
     RangeStream stream = new RangeStream(this, request, chunkBytes, call);
     call.setOnReadyHandler(stream::resume);
     // Without a cancel handler, gRPC throws when a message is sent on a cancelled call.
     call.setOnCancelHandler(() -> {});
 
-    whenCurrent(request.getSerializable(), () -> stream.start(permit(credentials, request)), call);
+    whenCurrent(
+        request.getSerializable(), () -> stream.start(permit(credentials, request)), rejected);
   }
 
   /** Executes a read-only transaction. */

@@ -162,10 +162,11 @@ public final class Store implements AutoCloseable {
     try {
       checks.rangeStream(request);
       UpstreamReads followed = upstreamReads();
-      if (followed != null && followed.isOvertaken()) {
-        followed.rangeInOneChunk(request, caller, reply);
+      int chunkBytes = checks.requestBytesMax() / 2;
+      if (followed == null) {
+        reads.rangeStream(request, chunkBytes, caller, reply, reply);
       } else {
-        reads.rangeStream(request, checks.requestBytesMax() / 2, caller, reply);
+        followed.rangeStream(request, chunkBytes, caller, reply);
       }
     } catch (EtcdException rejection) {
       reply.onError(rejection);

@@ -14,14 +14,15 @@ import dev.rowan.store.model.MirrorRows;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.Credentials;
 import dev.rowan.store.request.Upstream;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
  * Serves the reads of a store that may mirror another store. Reads are served locally, unless the
- * mirror needs a new copy. In that case they are forwarded to the source as transactions. The
- * methods may be called from any thread and never block.
+ * mirror is bypassed. In that case they are forwarded to the source as transactions. The methods
+ * may be called from any thread and never block.
  */
 record UpstreamReads(KvReads local, Upstream upstream, Supplier<Ownership> ownership) {
   void range(RangeRequest request, Credentials caller, StreamObserver<RangeResponse> reply) {
@@ -32,13 +33,24 @@ record UpstreamReads(KvReads local, Upstream upstream, Supplier<Ownership> owner
     read(here -> local.txn(request, caller, here), () -> relay(request, caller, reply), reply);
   }
 
+  void rangeStream(
+      RangeRequest request,
+      int chunkBytes,
+      Credentials caller,
+      ServerCallStreamObserver<RangeStreamResponse> call) {
+    read(
+        here -> local.rangeStream(request, chunkBytes, caller, call, here),
+        () -> relayInOneChunk(request, caller, call),
+        call);
+  }
+
   /**
    * Responds with the whole range in a single chunk, because the source may run a version that
    * doesn't support range streams.
    */
-  void rangeInOneChunk(
+  private void relayInOneChunk(
       RangeRequest request, Credentials caller, StreamObserver<RangeStreamResponse> reply) {
-    range(
+    relay(
         request,
         caller,
         Replies.of(
@@ -48,13 +60,9 @@ record UpstreamReads(KvReads local, Upstream upstream, Supplier<Ownership> owner
             reply::onError));
   }
 
-  boolean isOvertaken() {
-    return MirrorRows.needsRecopy(ownership.get());
-  }
-
   private <R> void read(
       Consumer<StreamObserver<R>> locally, Runnable remotely, StreamObserver<R> reply) {
-    if (isOvertaken()) {
+    if (MirrorRows.isBypassed(ownership.get())) {
       remotely.run();
       return;
     }
@@ -71,7 +79,7 @@ record UpstreamReads(KvReads local, Upstream upstream, Supplier<Ownership> owner
   }
 
   /**
-   * Returns whether a waiting read failed because the mirror needs a new copy. Such a read must be
+   * Returns whether a waiting read failed because the mirror is bypassed. Such a read must be
    * forwarded to the source.
    */
   static boolean mustReadFromSource(Throwable failure) {

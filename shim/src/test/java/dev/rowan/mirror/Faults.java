@@ -40,6 +40,9 @@ final class Faults {
   /** Whether watches on the source fail, so that the mirror falls behind. */
   volatile boolean watchesCut;
 
+  /** Whether the next events keep arriving without being complete, as over a slow link. */
+  volatile boolean eventsTrickle;
+
   /** The maximum delay of a watch response from the source. */
   volatile int eventMillisMax;
 

@@ -17,6 +17,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.net.URI;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -170,6 +171,7 @@ final class FaultyLink {
                 return;
               }
               if (message instanceof WatchResponse) {
+                trickle(listener);
                 Faults.delay(simulation.latency, faults.eventMillisMax);
               }
               Faults.delay(simulation.transferTime(((Message) message).getSerializedSize()));
@@ -201,6 +203,21 @@ final class FaultyLink {
       open.add(this);
       if (isCut(member, watches)) {
         cancel("cut", null);
+      }
+    }
+
+    /**
+     * Delivers empty responses, which stand for the parts of a large one. Time passes quickly until
+     * the mirror is bypassed.
+     */
+    @SuppressWarnings("unchecked") // Only a watch's listener is passed.
+    private void trickle(Listener<R> listener) {
+      while (faults.eventsTrickle && !isCut(member, watches)) {
+        listener.onMessage((R) WatchResponse.getDefaultInstance());
+        Faults.delay(Duration.ofMillis(1));
+        if (!simulation.ownership().getDelayed()) {
+          simulation.clock.advance(Duration.ofMillis(10));
+        }
       }
     }
 

@@ -35,8 +35,8 @@ final class SimulatedInstance implements AutoCloseable {
   final Faults faults = new Faults();
   final FaultyLink link;
   final InProcessServer served;
+  final Mirror mirror;
   private final SimulatedTakeover simulation;
-  private final Mirror mirror;
 
   /**
    * Starts an instance.

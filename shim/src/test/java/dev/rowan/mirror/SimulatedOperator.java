@@ -149,9 +149,10 @@ final class SimulatedOperator {
       disarmAlarms();
       return;
     }
-    switch (random.nextInt(6)) {
+    switch (random.nextInt(7)) {
       case 0, 1 -> deleteAndCompact(random);
       case 4 -> deleteMoreThanFitsInMemory(random);
+      case 5 -> saturateLink(random);
       case 2 -> replaceMember();
       case 3 -> renewManyLeases(random);
       default -> forceByMistake(random);
@@ -201,6 +202,23 @@ final class SimulatedOperator {
       oversized.complete(before);
     }
     sometimesCrash(random);
+  }
+
+  /** Checks that every instance serves requests while events are slow to arrive. */
+  private void saturateLink(SplittableRandom random) {
+    delayEvents();
+    simulation.awaitWrites();
+    sometimesCrash(random);
+    simulation.instances().forEach(instance -> instance.faults.eventsTrickle = false);
+  }
+
+  /** Holds back the source's events, and waits until a write succeeds nevertheless. */
+  void delayEvents() {
+    simulation.awaitCompleteCopy();
+    simulation.instances().forEach(instance -> instance.faults.eventsTrickle = true);
+    var kv = KVGrpc.newBlockingStub(simulation.instances().getFirst().served.client);
+    var put = SmallStore.request("delayed", "").build();
+    simulation.await("a write during the transfer", () -> kv.put(put).hasHeader());
   }
 
   private static void fill(KVGrpc.KVBlockingStub kv, int keys) {

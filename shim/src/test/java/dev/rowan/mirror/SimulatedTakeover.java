@@ -273,6 +273,9 @@ final class SimulatedTakeover implements AutoCloseable {
                   ? "oversized revision"
                   : "new copy");
         }
+        if (next.getDelayed()) {
+          coverage.add("slow events");
+        }
         ownership = next;
         checkOneWriter();
       }
@@ -380,7 +383,7 @@ final class SimulatedTakeover implements AutoCloseable {
   }
 
   /** Checks that every instance still serves writes and reads, regardless of earlier faults. */
-  private void awaitWrites() {
+  void awaitWrites() {
     int before = promises.acknowledgements();
     await("writes of the clients", () -> promises.acknowledgements() > before + 3);
     for (SimulatedInstance instance : instances) {

@@ -70,7 +70,7 @@ class TakeoverSimulationTest {
           .contains("SWITCHING to OWN", "SWITCHING to FOLLOWING", "FROZEN to FOLLOWING")
           .contains("compaction", "direct compaction", "force")
           .contains("new copy", "replaced member", "many renewals", "mistaken force")
-          .contains("disarmed fence", "lock holders", "oversized revision");
+          .contains("disarmed fence", "lock holders", "oversized revision", "slow events");
     }
   }
 
@@ -118,6 +118,30 @@ class TakeoverSimulationTest {
       simulation.run();
     } catch (Exception | Error e) {
       failures.add(new AssertionError(Seed.option(seed) + " -Drowan.takeover.histories=1", e));
+    }
+  }
+
+  @Test
+  void mirrorReportsNoLeaderWhileTransferDoesNotEnd() throws Exception {
+    try (var simulation =
+        new SimulatedTakeover(Seed.get(), directory, ConcurrentHashMap.newKeySet())) {
+      // The watch of the initial copy doesn't use the faulty link, so a restart replaces it.
+      simulation.instances().getFirst().crash();
+      simulation.recover();
+      SimulatedInstance instance = simulation.instances().getFirst();
+      simulation.operator.delayEvents();
+
+      simulation.await(
+          "the loss of the leader",
+          () -> {
+            simulation.clock.advance(simulation.timing.compare());
+            return !instance.mirror.hasLeader();
+          });
+      assertThat(simulation.ownership().getDelayed()).isTrue();
+
+      simulation.instances().forEach(each -> each.faults.eventsTrickle = false);
+      simulation.awaitCompleteCopy();
+      assertThat(instance.mirror.hasLeader()).isTrue();
     }
   }
 

@@ -49,6 +49,7 @@ public final class EventCopier implements AutoCloseable {
   private final MirrorTiming timing;
   private final Path directory;
   private final Recopy recopy;
+  private final TransferDelay delay;
   private volatile @Nullable SourceWatch watch;
 
   /**
@@ -101,6 +102,7 @@ public final class EventCopier implements AutoCloseable {
     this.lag = lag;
     this.timing = timing;
     this.recopy = recopy;
+    this.delay = new TransferDelay(lag, timing);
     this.directory = recopy.directory();
     this.watch = first;
   }
@@ -140,6 +142,7 @@ public final class EventCopier implements AutoCloseable {
       pendingEvents = take(open, ownership);
     }
     busy = !pendingEvents.isEmpty();
+    bypassIfDelayed();
     if (busy && !store(ownership)) {
       busy = false;
       return timing.retry();
@@ -166,13 +169,21 @@ public final class EventCopier implements AutoCloseable {
       watch = SourceWatch.open(own, first, directory, fragments);
       watch.takeOwnershipOfConnection();
       watchedWith = member;
+      delay.reset();
     }
     return watch;
   }
 
   private List<Event> take(SourceWatch open, Ownership ownership) throws InterruptedException {
     try {
+      boolean waits = open.isDrained();
+      long startNanos = timing.clock().nanoTime();
       List<Event> events = open.take(timing.retry(), copy.mirrorStore::canApply);
+      boolean progressed = open.hasProgressed();
+      if (progressed) {
+        progressNanos = timing.clock().nanoTime();
+      }
+      delay.add(waits ? timing.clock().since(startNanos) : Duration.ZERO, progressed);
       if (!events.isEmpty()) {
         stalledWatches = 0;
       } else if (isStalled(open, ownership)) {
@@ -209,9 +220,6 @@ public final class EventCopier implements AutoCloseable {
    * could compact events before a new watch reads them.
    */
   private boolean isStalled(SourceWatch open, Ownership ownership) {
-    if (open.hasProgressed()) {
-      progressNanos = timing.clock().nanoTime();
-    }
     SourceClient inUse = source.ready(ownership);
     if (inUse == null) {
       return false;
@@ -232,6 +240,19 @@ public final class EventCopier implements AutoCloseable {
         && timing.clock().since(progressNanos).toNanos() > limit;
   }
 
+  private void bypassIfDelayed() throws InterruptedException {
+    Ownership now = copy.ownership();
+    if (MirrorRows.isBypassed(now)) {
+      delay.reset();
+    } else if (delay.isTooLong() && copy.bypass(now, next -> next.setDelayed(true))) {
+      log.atWarn()
+          .addKeyValue("revision", copy.revision())
+          .log(
+              "the source's events are slow to arrive, so reads are forwarded to the source until"
+                  + " they have been stored");
+    }
+  }
+
   /**
    * Closes the watch, and records that the mirror needs a snapshot to reach a revision, so that
    * reads are forwarded to the source. Nothing is recorded if the mirror already has that revision,
@@ -248,7 +269,7 @@ public final class EventCopier implements AutoCloseable {
     if (now.getTakeovers() == takeovers
         && copy.revision() < compactRevision
         && now.getOvertakenAt() < compactRevision
-        && copy.update(now, next -> next.setOvertakenAt(compactRevision).setIncomplete(true))) {
+        && copy.bypass(now, next -> next.setOvertakenAt(compactRevision))) {
       log.atWarn()
           .addKeyValue("compactRevision", compactRevision)
           .addKeyValue("revision", copy.revision())

@@ -94,7 +94,7 @@ public final class LocalCopy {
    * it waits at most for the last revision that was copied before the takeover.
    *
    * @param expectedOwnership the ownership that was in effect when the source reported the revision
-   * @return a future that fails with OWNER_CHANGED if the mirror needs a new copy
+   * @return a future that fails with OWNER_CHANGED if the mirror is bypassed
    */
   public CompletableFuture<Void> awaitRevision(Ownership expectedOwnership, long revision) {
     var waiter =
@@ -105,7 +105,7 @@ public final class LocalCopy {
             new CompletableFuture<>());
     synchronized (waiters) {
       if (!isReached(waiter)) {
-        if (MirrorRows.needsRecopy(ownership())) {
+        if (MirrorRows.isBypassed(ownership())) {
           return CompletableFuture.failedFuture(EtcdError.OWNER_CHANGED.exception());
         }
         waiters.add(waiter);
@@ -140,18 +140,18 @@ public final class LocalCopy {
   /** Completes the waiters whose revision the store has now reached. */
   public void published() {
     List<Waiter> reached = new ArrayList<>();
-    List<Waiter> overtaken = new ArrayList<>();
+    List<Waiter> bypassing = new ArrayList<>();
     synchronized (waiters) {
       while (!waiters.isEmpty() && isReached(waiters.element())) {
         reached.add(waiters.remove());
       }
-      if (MirrorRows.needsRecopy(ownership())) {
-        overtaken.addAll(waiters);
+      if (MirrorRows.isBypassed(ownership())) {
+        bypassing.addAll(waiters);
         waiters.clear();
       }
     }
     reached.forEach(waiter -> waiter.reached.complete(null));
-    overtaken.forEach(
+    bypassing.forEach(
         waiter -> waiter.reached.completeExceptionally(EtcdError.OWNER_CHANGED.exception()));
   }
 
@@ -210,6 +210,13 @@ public final class LocalCopy {
       }
       return false;
     }
+  }
+
+  /** Like {@link #update}, for a change that makes requests bypass the mirror. */
+  boolean bypass(Ownership seen, UnaryOperator<Ownership.Builder> cause)
+      throws InterruptedException {
+    return update(
+        seen, next -> cause.apply(next).setIncomplete(true).setBypasses(seen.getBypasses() + 1));
   }
 
   /**

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Tracks the source's alarms, members, leases and authentication while the store follows it. This
  * class also lifts the fences of abandoned switches, and records when the mirror has caught up
- * after a recopy. {@link #step} runs on the thread {@code rowan-follow-source}.
+ * after a bypass. {@link #step} runs on the thread {@code rowan-follow-source}.
  */
 public final class SourceMonitor {
   private static final Logger log = LoggerFactory.getLogger(SourceMonitor.class);
@@ -139,12 +139,12 @@ public final class SourceMonitor {
   }
 
   /**
-   * Returns the mirror to normal service after a recopy, in two steps. First, responses to relayed
+   * Returns the mirror to normal service after a bypass, in two steps. First, responses to relayed
    * writes are again delayed until the mirror has the result. Then the mirror catches up with the
    * source's current revision, which includes all writes acknowledged before the first step.
    */
   private void catchUp(SourceClient member, Ownership seen) throws InterruptedException {
-    if (!MirrorRows.needsRecopy(seen)) {
+    if (!MirrorRows.isBypassed(seen)) {
       BlockingCalls.await(copy.awaitRevision(seen, member.revision()));
       // Leases are copied separately because grants and revocations produce no watch events.
       new SourceLeases(copy, member).copyAll(seen, false);
@@ -153,7 +153,7 @@ public final class SourceMonitor {
       }
     } else if (copy.revision() >= seen.getOvertakenAt()
         && lag.time().compareTo(timing.poll()) <= 0) {
-      boolean _ = copy.update(seen, Ownership.Builder::clearOvertakenAt);
+      boolean _ = copy.update(seen, next -> next.clearOvertakenAt().clearDelayed());
     }
   }
 

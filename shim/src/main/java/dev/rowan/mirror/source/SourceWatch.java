@@ -329,6 +329,11 @@ public final class SourceWatch
     return events.subList(0, whole);
   }
 
+  /** Returns whether {@link #take} would have to wait for the source. */
+  public synchronized boolean isDrained() {
+    return memory.isEmpty() && file == null;
+  }
+
   /**
    * Returns whether the watch was opened, or any data arrived, since the last call of this method.
    */
@@ -367,7 +372,7 @@ public final class SourceWatch
   private synchronized List<WatchResponse> responses(Duration atMost) throws InterruptedException {
     // The system clock is fine here, because no decision depends on this wait.
     Deadline end = Clock.SYSTEM.after(atMost);
-    while (memory.isEmpty() && file == null && terminationCause == null && !end.hasPassed()) {
+    while (isDrained() && terminationCause == null && !end.hasPassed()) {
       TimeUnit.NANOSECONDS.timedWait(this, end.remaining().toNanos());
     }
     if (memory.isEmpty()) {

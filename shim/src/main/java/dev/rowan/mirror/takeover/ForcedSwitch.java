@@ -45,7 +45,7 @@ record ForcedSwitch(
     if (ownership.getIncomplete() && !request.getAcceptIncomplete()) {
       throw new CommandException(
           ("the mirror ends at revision %d, and may be missing later writes that Rowan "
-                  + "acknowledged while it was copying the source again. If the source has no newer"
+                  + "acknowledged while the mirror was bypassed. If the source has no newer"
                   + " backup, add --accept-incomplete")
               .formatted(copy.revision()));
     }
@@ -55,6 +55,7 @@ record ForcedSwitch(
     own.setTakeovers(ownership.getTakeovers() + 1)
         .clearFence()
         .clearOvertakenAt()
+        .clearDelayed()
         .clearIncomplete();
     long taken =
         copy.run(new Command.MoveOwnership(ownership, own.build(), null)).getTakenRevision();

@@ -135,7 +135,9 @@ public final class Switch {
         copy.revision(),
         lag.revisions(),
         lag.time().toMillis() / 1000.0,
-        ownership.getIncomplete() ? "; copying it again" : "",
+        !ownership.getIncomplete()
+            ? ""
+            : MirrorRows.needsRecopy(ownership) ? "; copying it again" : "; catching up",
         ownership.getSourceAuthenticates()
             ? "; not serving, because the source has authentication on"
             : "");
@@ -179,7 +181,8 @@ public final class Switch {
           "the source has authentication on. Run etcdctl auth disable there");
     }
     if (ownership.getIncomplete()) {
-      throw new CommandException("Rowan is copying the source again. Wait until it has caught up");
+      throw new CommandException(
+          "the mirror is incomplete, because Rowan is copying the source again or waiting for its events. Wait until it has caught up");
     }
     SourceClient member = member(ownership);
     long quota = copy.store.status().getDbSizeQuota();

@@ -232,8 +232,8 @@ final class Problems {
     }
     if (follow.getRecopying()) {
       add(
-          "The mirror is copying its source again.",
-          "Wait for the copy before you switch. The source serves reads until then.");
+          "The mirror is copying its source again, or waiting for a large change to arrive.",
+          "Wait for it to catch up before you switch. The source serves reads until then.");
     } else if (follow.getLagMs() > MIRROR_LAG_MAX.toMillis()) {
       add(
           "The mirror has not caught up with its source for " + time(follow.getLagMs()) + ".",

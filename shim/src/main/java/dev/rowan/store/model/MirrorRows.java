@@ -71,10 +71,12 @@ public final class MirrorRows {
     return ownership.getPhase() == Ownership.Phase.OWN;
   }
 
-  /**
-   * Returns whether reads are served by the source, because the mirror can't continue from the
-   * source's events and needs a new copy.
-   */
+  /** Returns whether the source serves reads, and writes don't wait for the mirror. */
+  public static boolean isBypassed(Ownership ownership) {
+    return needsRecopy(ownership) || (follows(ownership) && ownership.getDelayed());
+  }
+
+  /** Returns whether the mirror can't continue from the source's events, and needs a new copy. */
   public static boolean needsRecopy(Ownership ownership) {
     return follows(ownership) && ownership.getOvertakenAt() != 0;
   }

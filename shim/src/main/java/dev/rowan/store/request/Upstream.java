@@ -19,7 +19,7 @@ public interface Upstream {
    * Runs a read once the mirror has every write that its source has acknowledged. Called after the
    * mirror has caught up with its own log.
    *
-   * <p>If the source is available but the mirror needs a new copy, the read is rejected with
+   * <p>If the source is available but the mirror is bypassed, the read is rejected with
    * OWNER_CHANGED, so that the source serves it instead.
    */
   void whenCurrent(LinearizableRead read);
