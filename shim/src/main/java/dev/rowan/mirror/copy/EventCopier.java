@@ -248,8 +248,8 @@ public final class EventCopier implements AutoCloseable {
       log.atWarn()
           .addKeyValue("revision", copy.revision())
           .log(
-              "the source's events are slow to arrive, so reads are forwarded to the source until"
-                  + " they have been stored");
+              "the source's events are slow to arrive, so requests bypass the mirror until it has"
+                  + " stored them");
     }
   }
 

@@ -25,6 +25,7 @@ public final class Lag {
   private final LongSupplier nanoTime;
   private final Deque<Sample> samples = new ArrayDeque<>();
   private long sourceRevision;
+  private boolean hasReachedSample;
   private OptionalLong pollSentNanos = OptionalLong.empty();
   private OptionalLong lastResponseNanos = OptionalLong.empty();
 
@@ -68,6 +69,7 @@ public final class Lag {
   synchronized void clear() {
     samples.clear();
     sourceRevision = 0;
+    hasReachedSample = false;
     pollSentNanos = OptionalLong.empty();
     lastResponseNanos = OptionalLong.empty();
   }
@@ -76,6 +78,7 @@ public final class Lag {
     long revision = copied.getAsLong();
     while (!samples.isEmpty() && samples.getFirst().revision <= revision) {
       samples.removeFirst();
+      hasReachedSample = true;
     }
   }
 
@@ -91,6 +94,14 @@ public final class Lag {
     long now = nanoTime.getAsLong();
     return Duration.ofNanos(
         now - (samples.isEmpty() ? pollSentNanos.orElse(now) : samples.getFirst().nanos));
+  }
+
+  /**
+   * Returns whether the lag is known to be within a limit. A short {@link #time} alone doesn't
+   * prove that, because the lag from before this process started is unknown.
+   */
+  synchronized boolean isWithin(Duration limit) {
+    return time().compareTo(limit) <= 0 && hasReachedSample;
   }
 
   /** Returns how long the oldest outstanding poll has been waiting for a response. */

@@ -151,8 +151,7 @@ public final class SourceMonitor {
       if (copy.update(seen, Ownership.Builder::clearIncomplete)) {
         log.info("the mirror has caught up and is serving reads again");
       }
-    } else if (copy.revision() >= seen.getOvertakenAt()
-        && lag.time().compareTo(timing.poll()) <= 0) {
+    } else if (copy.revision() >= seen.getOvertakenAt() && lag.isWithin(timing.poll())) {
       boolean _ = copy.update(seen, next -> next.clearOvertakenAt().clearDelayed());
     }
   }

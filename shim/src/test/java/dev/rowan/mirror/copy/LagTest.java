@@ -26,6 +26,20 @@ class LagTest {
   }
 
   @Test
+  void lagAfterStartupIsUnknownUntilMirrorReachesPolledRevision() {
+    Duration limit = Duration.ofSeconds(1);
+    answerAt(1, 20);
+    assertThat(lag.isWithin(limit)).isFalse();
+
+    copied = 20;
+    answerAt(2, 30);
+    assertThat(lag.isWithin(limit)).isTrue();
+
+    now = Duration.ofSeconds(4);
+    assertThat(lag.isWithin(limit)).isFalse();
+  }
+
+  @Test
   void timeLagIsAgeOfOldestRevisionNotYetCopied() {
     answerAt(1, 20);
     answerAt(2, 30);
