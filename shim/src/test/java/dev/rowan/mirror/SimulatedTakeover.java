@@ -276,6 +276,9 @@ final class SimulatedTakeover implements AutoCloseable {
         if (next.getDelayed()) {
           coverage.add("slow events");
         }
+        if (ownership.getIncomplete() && !next.getIncomplete()) {
+          promises.markedComplete(batch.revision());
+        }
         ownership = next;
         checkOneWriter();
       }

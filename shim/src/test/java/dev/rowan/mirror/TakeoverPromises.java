@@ -32,6 +32,7 @@ import java.util.stream.Collectors;
  *   <li>A linearizable read sees every write that any server acknowledged before it.
  *   <li>A watch receives every revision exactly once and in order, and is terminated only when its
  *       server stops, the source is compacted past it, or a deletion is too large for the mirror.
+ *   <li>A mirror that is marked as complete after a bypass has every write that it acknowledged.
  * </ol>
  */
 final class TakeoverPromises {
@@ -75,6 +76,13 @@ final class TakeoverPromises {
     newest.accumulate(ack.revision);
     if (!ack.direct) {
       newestOfMirror.accumulate(ack.revision);
+    }
+  }
+
+  void markedComplete(long revision) {
+    long acknowledged = newestOfMirror.get();
+    if (revision < acknowledged) {
+      broken("the mirror is complete at %d, but acknowledged %d".formatted(revision, acknowledged));
     }
   }
 
