@@ -46,6 +46,7 @@ import dev.rowan.proto.etcdserverpb.WatchResponse;
 import dev.rowan.proto.rowanpb.FollowState;
 import dev.rowan.proto.rowanpb.HistoryGrpc;
 import dev.rowan.proto.rowanpb.HistoryResourcesRequest;
+import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.proto.rowanpb.Ownership.Phase;
 import dev.rowan.server.Server;
 import dev.rowan.server.config.UsageException;
@@ -77,6 +78,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -567,12 +569,16 @@ class MirrorTest {
    * has reached the given revision.
    */
   private void markAsOvertaken(long compactRevision) throws LogException {
+    changeOwnership(next -> next.setOvertakenAt(compactRevision).setIncomplete(true));
+  }
+
+  /** Rewrites the ownership row, without the normalization of {@link MirrorRows#row}. */
+  private void changeOwnership(UnaryOperator<Ownership.Builder> change) throws LogException {
     try (RevisionLog log = Endpoint.parse("", directory.resolve("mirror")).open(true)) {
       MetaRow stored = MetaRows.read(log).find(MirrorRows.BUCKET, MirrorRows.OWNERSHIP);
       var ownership = MirrorRows.ownership(stored.blob()).toBuilder();
-      append(
-          log,
-          MirrorRows.row(ownership.setOvertakenAt(compactRevision).setIncomplete(true).build()));
+      ByteString changed = change.apply(ownership).build().toByteString();
+      append(log, new MetaRow(MirrorRows.BUCKET, MirrorRows.OWNERSHIP, changed));
     }
   }
 
@@ -774,6 +780,21 @@ class MirrorTest {
     source.alarm(AlarmAction.DEACTIVATE, AlarmType.CORRUPT, fence);
 
     await().until(() -> maintenance.alarm(list).getAlarmsCount() == 1);
+  }
+
+  @Test
+  void switchByEarlierVersionEndsBypass() throws Exception {
+    source();
+    Running before = mirror();
+    run(0, before, "--observe=0s");
+    before.stop();
+    // An earlier version preserves the fields that it doesn't know.
+    changeOwnership(next -> next.setOvertakenAt(100).setDelayed(true).setIncomplete(true));
+
+    Running owner = mirror();
+
+    assertThat(page(owner, "/metrics")).contains("rowan_follow_recopying 0");
+    assertThat(owner.state().getRecopying()).isFalse();
   }
 
   @Test

@@ -52,11 +52,7 @@ record ForcedSwitch(
     awaitLastEvents(cancelled);
     String lastAnswer = lag.describeLastResponse();
     Optional<RevisionSkip> skip = skipUncopiedRevisions(ownership);
-    own.setTakeovers(ownership.getTakeovers() + 1)
-        .clearFence()
-        .clearOvertakenAt()
-        .clearDelayed()
-        .clearIncomplete();
+    own.setTakeovers(ownership.getTakeovers() + 1).clearFence();
     long taken =
         copy.run(new Command.MoveOwnership(ownership, own.build(), null)).getTakenRevision();
     log.atWarn().addKeyValue("revision", taken).log("took over without fencing the source");

@@ -43,7 +43,7 @@ public final class MirrorRows {
   }
 
   public static MetaRow row(Ownership ownership) {
-    return new MetaRow(BUCKET, OWNERSHIP, ownership.toByteString());
+    return new MetaRow(BUCKET, OWNERSHIP, normalize(ownership).toByteString());
   }
 
   /**
@@ -54,10 +54,20 @@ public final class MirrorRows {
    */
   public static Ownership ownership(ByteString blob) {
     try {
-      return Ownership.parseFrom(blob);
+      return normalize(Ownership.parseFrom(blob));
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("the ownership row in the meta table is damaged", e);
     }
+  }
+
+  /**
+   * Clears the state of a bypass if the store no longer follows a source. This also applies to
+   * stored rows, because a switch by an earlier version of Rowan preserves that state.
+   */
+  private static Ownership normalize(Ownership ownership) {
+    return follows(ownership)
+        ? ownership
+        : ownership.toBuilder().clearOvertakenAt().clearDelayed().clearIncomplete().build();
   }
 
   /** Returns whether the source, rather than this store, accepts writes. */
