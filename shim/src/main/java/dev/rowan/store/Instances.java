@@ -215,8 +215,8 @@ final class Instances implements Failover.Peers {
   }
 
   @Override
-  public boolean readNotices() {
-    return clock.nanoTime() - earlierVersionNanos >= EARLIER_VERSION_REMEMBERED.toNanos();
+  public boolean mayHaveEarlierVersion() {
+    return clock.nanoTime() - earlierVersionNanos < EARLIER_VERSION_REMEMBERED.toNanos();
   }
 
   /**

@@ -242,7 +242,8 @@ public final class EventCopier implements AutoCloseable {
 
   private void bypassIfDelayed() throws InterruptedException {
     Ownership now = copy.ownership();
-    if (MirrorRows.isBypassed(now)) {
+    // An earlier version ignores a bypass, so its forced switch would lose acknowledged writes.
+    if (MirrorRows.isBypassed(now) || copy.mirrorStore.mayShareWithEarlierVersion()) {
       delay.reset();
     } else if (delay.isTooLong() && copy.bypass(now, next -> next.setDelayed(true))) {
       log.atWarn()

@@ -108,10 +108,8 @@ public final class Failover {
      */
     boolean hasEarlierVersion();
 
-    /**
-     * Returns whether all instances, including suspended ones, understand lease renewal notices.
-     */
-    boolean readNotices();
+    /** Like {@link #hasEarlierVersion}, but includes instances that may only be suspended. */
+    boolean mayHaveEarlierVersion();
   }
 
   /**
@@ -228,7 +226,12 @@ public final class Failover {
    * lease's row.
    */
   public boolean renewsByNotice() {
-    return isShared() && peers.readNotices();
+    return isShared() && !mayShareWithEarlierVersion();
+  }
+
+  /** Returns whether an instance of an earlier version is running, or may only be suspended. */
+  public boolean mayShareWithEarlierVersion() {
+    return peers.mayHaveEarlierVersion();
   }
 
   /** Records a batch that this instance appended. Called before the batch is published. */
