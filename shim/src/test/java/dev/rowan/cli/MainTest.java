@@ -3,6 +3,7 @@ package dev.rowan.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.cli.warmup.Warmup;
 import dev.rowan.harness.Exec;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
@@ -14,6 +15,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,19 +31,22 @@ final class MainTest {
   @Test
   void errorDuringStartupTerminatesTheProcess() throws Exception {
     Exec server =
-        Exec.run(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
-            "--enable-native-access=ALL-UNNAMED",
-            "-cp",
-            classPathWithout(LATE_LIBRARY),
-            Main.class.getName(),
+        runWithoutLateLibrary(
+            Main.class,
             "--data-dir=" + directory.resolve("data"),
             "--listen-client-urls=http://127.0.0.1:0");
 
     assertThat(server.status()).isEqualTo(1);
     assertThat(server.output()).contains("\"level\":\"fatal\"", "NoClassDefFoundError");
+  }
+
+  /** The launcher holds its build lock until the training exits, and only then retries it. */
+  @Test
+  void errorDuringTrainingTerminatesTheProcess() {
+    Exec training = runWithoutLateLibrary(Warmup.class, "alone");
+
+    assertThat(training.status()).isEqualTo(1);
+    assertThat(training.output()).contains("NoClassDefFoundError");
   }
 
   /** Truncated output, such as half of a manifest, must not be mistaken for complete output. */
@@ -65,6 +70,20 @@ final class MainTest {
     assertThat(status).isEqualTo(1);
     assertThat(errors.toString(UTF_8))
         .isEqualTo("rowan: the output is incomplete because it could not be written\n");
+  }
+
+  private Exec runWithoutLateLibrary(Class<?> main, String... arguments) {
+    Stream<String> java =
+        Stream.of(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "--enable-native-access=ALL-UNNAMED",
+            "-Djava.io.tmpdir=" + directory,
+            "-cp",
+            classPathWithout(LATE_LIBRARY),
+            main.getName());
+    return Exec.run(Stream.concat(java, Stream.of(arguments)).toArray(String[]::new));
   }
 
   private static String classPathWithout(String library) {

@@ -24,10 +24,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -44,12 +46,14 @@ import java.util.stream.Stream;
  * classes that it shares with the server, and fill the cache with its own classes.
  */
 public final class Warmup {
-  private static final long DEADLINE_SECONDS = 300;
+  /** The time limit of a run. An idle machine needs less than a minute. */
+  private static final long DEADLINE_MINUTES = 10;
+
   private static final int MEMBERS = 3;
 
   /** One listener without TLS, followed by one with TLS. */
   private static final String CLIENT_URLS =
-      "--listen-client-urls=http://127.0.0.1:0,https://127.0.0.1:0";
+      "--listen-client-urls=http://127.0.0.1:%d,https://127.0.0.1:%d";
 
   /**
    * A workload: the number of clients, and the number of objects that each creates, reads and
@@ -70,9 +74,27 @@ public final class Warmup {
 
   /**
    * Performs the training run for the JVM's class cache. The only argument is {@code alone} or
-   * {@code quorum}.
+   * {@code quorum}. If the run fails or stalls, the process exits although servers may still be
+   * running, so that the launcher can retry.
    */
-  public static void main(String[] args) throws Exception {
+  public static void main(String[] args) {
+    var training =
+        new FutureTask<Void>(() -> {
+          train(args[0]);
+          return null;
+        });
+    Thread.ofPlatform().name("rowan-warmup").start(training);
+    try {
+      training.get(DEADLINE_MINUTES, TimeUnit.MINUTES);
+    } catch (ExecutionException | InterruptedException | TimeoutException e) {
+      e.printStackTrace();
+      ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly);
+      System.exit(1);
+    }
+    System.exit(0);
+  }
+
+  private static void train(String kind) throws Exception {
     Path directory = Files.createTempDirectory("rowan-warmup");
     try {
       InitialLogging.claim();
@@ -80,15 +102,14 @@ public final class Warmup {
       commandLine();
       var certificates = new WarmupCertificates(directory.resolve("tls"));
       certificates.generate();
-      switch (args[0]) {
+      switch (kind) {
         case "alone" -> train(alone(directory, certificates), ALONE, certificates);
         case "quorum" -> train(quorum(directory, certificates), QUORUM, certificates);
-        default -> throw new IllegalArgumentException(args[0]);
+        default -> throw new IllegalArgumentException(kind);
       }
     } finally {
       delete(directory);
     }
-    System.exit(0);
   }
 
   /**
@@ -110,16 +131,19 @@ public final class Warmup {
       throws UsageException {
     List<String> options = new ArrayList<>(certificates.flags("--", KeyType.RSA2048));
     options.addAll(
-        List.of("--data-dir=" + directory.resolve("data"), CLIENT_URLS, "--unsafe-no-fsync"));
+        List.of(
+            "--data-dir=" + directory.resolve("data"),
+            CLIENT_URLS.formatted(0, 0),
+            "--unsafe-no-fsync"));
     return List.of(config(options));
   }
 
   private static List<ServerConfig> quorum(Path directory, WarmupCertificates certificates)
       throws IOException, UsageException {
-    List<String> peers = new ArrayList<>();
-    for (int port : freePorts(MEMBERS)) {
-      peers.add("https://127.0.0.1:" + port);
-    }
+    // The client ports are chosen here too, because a listener on port 0 could take a peer's port.
+    int[] ports = freePorts(3 * MEMBERS);
+    List<String> peers =
+        IntStream.range(0, MEMBERS).mapToObj(i -> "https://127.0.0.1:" + ports[3 * i]).toList();
     String cluster =
         IntStream.range(0, MEMBERS)
             .mapToObj(i -> "m" + i + "=" + peers.get(i))
@@ -132,7 +156,7 @@ public final class Warmup {
           List.of(
               "--name=m" + i,
               "--data-dir=" + directory.resolve("m" + i),
-              CLIENT_URLS,
+              CLIENT_URLS.formatted(ports[3 * i + 1], ports[3 * i + 2]),
               "--listen-peer-urls=" + peers.get(i),
               "--initial-cluster=" + cluster));
       configs.add(config(options));
@@ -169,18 +193,19 @@ public final class Warmup {
 
   /**
    * Starts the servers concurrently, because each member waits for the other members at startup.
+   * For the same reason, the first failure is thrown without waiting for the other servers.
    */
   private static List<Server> start(List<ServerConfig> configs)
       throws ExecutionException, InterruptedException {
-    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      List<Future<Server>> starting = new ArrayList<>();
-      configs.forEach(config -> starting.add(threads.submit(() -> Server.start(config))));
-      List<Server> servers = new ArrayList<>();
-      for (Future<Server> started : starting) {
-        servers.add(started.get());
-      }
-      return servers;
+    var starting = new ExecutorCompletionService<Server>(Thread::startVirtualThread);
+    for (ServerConfig config : configs) {
+      var _ = starting.submit(() -> Server.start(config));
     }
+    List<Server> servers = new ArrayList<>();
+    while (servers.size() < configs.size()) {
+      servers.add(starting.take().get());
+    }
+    return servers;
   }
 
   private static void stop(List<Server> servers) {
@@ -225,9 +250,7 @@ public final class Warmup {
                 System.getProperty("java.class.path"),
                 client.getName()));
     command.addAll(arguments);
-    Process process = new ProcessBuilder(command).inheritIO().start();
-    if (!process.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
-      process.destroyForcibly();
+    if (new ProcessBuilder(command).inheritIO().start().waitFor() != 0) {
       throw new IllegalStateException("the warm-up workload failed");
     }
   }
