@@ -211,7 +211,7 @@ public final class Mirror implements Upstream, AutoCloseable {
     register.gauge(
         "1 while the mirror is incomplete, because the source is being copied again or its events are slow to arrive, else 0.",
         () -> copy.ownership().getIncomplete() ? 1 : 0,
-        "rowan_follow_recopying");
+        "rowan_follow_incomplete");
     register.counter(
         "Number of times this instance has copied the source again.",
         recopy::finished,
@@ -297,7 +297,7 @@ public final class Mirror implements Upstream, AutoCloseable {
         .addAllUrls(source.urls(ownership).all().stream().map(URI::toString).toList())
         .setLagRevisions(lag.revisions())
         .setLagMs(lag.time().toMillis())
-        .setRecopying(ownership.getIncomplete())
+        .setIncomplete(ownership.getIncomplete())
         .setSourceChanged(former.hasChanged())
         .build();
   }

@@ -521,7 +521,7 @@ class MirrorTest {
 
     assertThat(mirror.get("changed")).containsExactly("third");
     assertThat(mirror.put("relayed", "1")).isEqualTo(compacted + 1);
-    await().until(() -> !mirror.state().getRecopying());
+    await().until(() -> !mirror.state().getIncomplete());
     assertThat(run(0, mirror, "--observe=0s")).contains("since revision " + (compacted + 1));
     assertThat(mirror.get("deleted")).isEmpty();
     assertThat(mirror.get("kept")).containsExactly("1");
@@ -553,7 +553,7 @@ class MirrorTest {
 
     Running mirror = mirror("--history-retention=1h");
 
-    await().until(() -> !mirror.state().getRecopying());
+    await().until(() -> !mirror.state().getIncomplete());
     var _ = run(0, mirror, "--observe=0s");
     assertThat(mirror.get("changed")).containsExactly("third");
     assertThat(mirror.get("deleted")).isEmpty();
@@ -641,7 +641,7 @@ class MirrorTest {
 
     await()
         .until(() ->
-            page(mirror, "/health").contains("RAFT NO LEADER") && mirror.state().getRecopying());
+            page(mirror, "/health").contains("RAFT NO LEADER") && mirror.state().getIncomplete());
     assertThat(page(mirror, "/readyz")).contains("no leader");
     assertThat(mirror.get("a")).containsExactly("2");
     Metadata headers = new Metadata();
@@ -654,7 +654,8 @@ class MirrorTest {
         .as("calls about leases that require a leader")
         .isEmpty();
     Files.move(directory.resolve("moved"), directory.resolve("source"));
-    await().until(() -> page(mirror, "/health").contains("true") && !mirror.state().getRecopying());
+    await()
+        .until(() -> page(mirror, "/health").contains("true") && !mirror.state().getIncomplete());
   }
 
   @Test
@@ -793,8 +794,8 @@ class MirrorTest {
 
     Running owner = mirror();
 
-    assertThat(page(owner, "/metrics")).contains("rowan_follow_recopying 0");
-    assertThat(owner.state().getRecopying()).isFalse();
+    assertThat(page(owner, "/metrics")).contains("rowan_follow_incomplete 0");
+    assertThat(owner.state().getIncomplete()).isFalse();
   }
 
   @Test

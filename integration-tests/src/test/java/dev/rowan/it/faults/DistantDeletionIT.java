@@ -114,7 +114,7 @@ final class DistantDeletionIT {
       }
       assertThat(events).isEqualTo(KEYS + 1);
       int port = mirrors.getFirst().port();
-      await().until(() -> Scrape.of(port).value("rowan_follow_recopying") == 0);
+      await().until(() -> Scrape.of(port).value("rowan_follow_incomplete") == 0);
       assertThat(mirrors).allMatch(each -> !each.process().log().contains("the source again"));
       var _ = Embedded.output("switch", "--observe=0s", "--endpoints=127.0.0.1:" + port);
       assertThat(reader.kv().range(all).getCount()).isOne();
@@ -136,7 +136,7 @@ final class DistantDeletionIT {
 
       assertThatThrownBy(() -> client.kv().put(put)).hasMessageContaining("request timed out");
     }
-    assertThat(Scrape.of(mirrors.getFirst().port()).value("rowan_follow_recopying")).isZero();
+    assertThat(Scrape.of(mirrors.getFirst().port()).value("rowan_follow_incomplete")).isZero();
   }
 
   private static int memberCount(Server server) {

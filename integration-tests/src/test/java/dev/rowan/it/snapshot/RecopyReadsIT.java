@@ -51,7 +51,7 @@ final class RecopyReadsIT {
       try (Server mirror = Rowan.overWithHeap(file, MIRROR_HEAP_MIB, TakeoverIT.follow(source));
           ExecutorService readers = Executors.newVirtualThreadPerTaskExecutor();
           Client client = mirror.client()) {
-        await().until(() -> Scrape.of(mirror.port()).value("rowan_follow_recopying") == 1);
+        await().until(() -> Scrape.of(mirror.port()).value("rowan_follow_incomplete") == 1);
 
         assertThat(
                 Stream.generate(() -> CompletableFuture.supplyAsync(() -> page(mirror), readers))

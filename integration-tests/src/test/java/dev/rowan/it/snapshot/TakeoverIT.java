@@ -218,7 +218,7 @@ final class TakeoverIT {
             .until(() -> {
               Scrape metrics = Scrape.of(one.port());
               assertThat(metrics.value("etcd_server_has_leader")).isOne();
-              return metrics.value("rowan_follow_recopying") == 0;
+              return metrics.value("rowan_follow_incomplete") == 0;
             });
 
         var stored = Requests.all().setSerializable(true).build();

@@ -230,7 +230,7 @@ final class Problems {
               "Unless it is still running, run rowan switch again.");
       case OWN, FOLLOWING, UNRECOGNIZED -> {}
     }
-    if (follow.getRecopying()) {
+    if (follow.getIncomplete()) {
       add(
           "The mirror is copying its source again, or waiting for a large change to arrive.",
           "Wait for it to catch up before you switch. The source serves reads until then.");
