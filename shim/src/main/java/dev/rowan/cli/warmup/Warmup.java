@@ -11,6 +11,7 @@ import dev.rowan.server.config.ServerConfig;
 import dev.rowan.server.config.UsageException;
 import dev.rowan.telemetry.logging.InitialLogging;
 import dev.rowan.telemetry.logging.Logging;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -96,7 +97,7 @@ public final class Warmup {
 
   private static void train(String kind) throws Exception {
     Path directory = Files.createTempDirectory("rowan-warmup");
-    try {
+    try (Closeable _ = () -> delete(directory)) {
       InitialLogging.claim();
       GcTrigger.start();
       commandLine();
@@ -107,8 +108,6 @@ public final class Warmup {
         case "quorum" -> train(quorum(directory, certificates), QUORUM, certificates);
         default -> throw new IllegalArgumentException(kind);
       }
-    } finally {
-      delete(directory);
     }
   }
 
