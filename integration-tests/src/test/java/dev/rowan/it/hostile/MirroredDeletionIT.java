@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class MirroredDeletionIT {
   private static final int HEAP_MIB = 128;
   private static final int KEYS = 450_000;
+  private static final Pattern COPIED = Pattern.compile("copied the source again");
   private static final Pattern CAUGHT_UP = Pattern.compile("the mirror has caught up");
 
   private final Server source = Etcd.start(ManyKeys.FLAG);
@@ -88,11 +89,16 @@ final class MirroredDeletionIT {
     }
   }
 
+  /** Waits for both log lines, because one instance may catch up before the copying one has. */
   private void awaitRecopies(int count) {
     await()
         .atMost(Duration.ofMinutes(2))
         .failFast(() -> !mirrors.stream().allMatch(mirror -> mirror.process().isAlive()))
-        .until(() -> CAUGHT_UP.matcher(logs()).results().count() == count);
+        .until(() -> timesLogged(COPIED) == count && timesLogged(CAUGHT_UP) == count);
+  }
+
+  private long timesLogged(Pattern message) {
+    return message.matcher(logs()).results().count();
   }
 
   private String logs() {
