@@ -54,7 +54,7 @@ public final class Warmup {
 
   /** One listener without TLS, followed by one with TLS. */
   private static final String CLIENT_URLS =
-      "--listen-client-urls=http://127.0.0.1:%d,https://127.0.0.1:%d";
+      "--listen-client-urls=http://127.0.0.1:%s,https://127.0.0.1:%s";
 
   /**
    * A workload: the number of clients, and the number of objects that each creates, reads and
