@@ -32,7 +32,7 @@ public record Epoch(long number, Timeline timeline) {
 
   public MetaRow row() {
     String content =
-        "%d\n%s\n%s\n%s"
+        "%s\n%s\n%s\n%s"
             .formatted(number, timeline.lineage(), timeline.branch(), timeline.tables());
     return new MetaRow(RewindableLog.BUCKET, ID, ByteString.copyFromUtf8(content));
   }

@@ -264,8 +264,8 @@ final class MysqlAppend {
     String limit = " LIMIT " + LogMaintenance.PRUNE_ROWS_MAX;
     List<String> statements = new ArrayList<>();
     statements.add(
-        "UPDATE store SET pruned_revision = GREATEST(pruned_revision, %d),".formatted(pruned)
-            + " forgotten_position = GREATEST(forgotten_position, %d)".formatted(forgotten));
+        "UPDATE store SET pruned_revision = GREATEST(pruned_revision, %s),".formatted(pruned)
+            + " forgotten_position = GREATEST(forgotten_position, %s)".formatted(forgotten));
     if (ids.length > 0) {
       String all = Arrays.stream(ids).mapToObj(Long::toString).collect(Collectors.joining(","));
       statements.add("DELETE FROM log WHERE id IN (" + all + ")");

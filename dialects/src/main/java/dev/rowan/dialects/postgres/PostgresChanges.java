@@ -46,14 +46,14 @@ final class PostgresChanges {
       FROM (SELECT *, sum(octet_length(key) + coalesce(octet_length(value), 0))
           OVER (ORDER BY id ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS before
         FROM (SELECT * FROM {log} WHERE id > ? ORDER BY id LIMIT ?) AS limited) AS summed
-      WHERE coalesce(before, 0) < %d)
+      WHERE coalesce(before, 0) < %s)
       UNION ALL
       SELECT 2, 0, 0, 0, 0, 0, 0, 0, false, id, blob, bucket, NULL, 0, false
       FROM {meta} WHERE position > ?
       UNION ALL
       (SELECT 3, position, revision, compact_revision, token, 0, 0, 0, false, NULL, NULL, NULL,
         NULL, 0, false
-      FROM {head} WHERE position > ? ORDER BY position LIMIT %d)
+      FROM {head} WHERE position > ? ORDER BY position LIMIT %s)
       ORDER BY 1, 2
       """
           .formatted(

@@ -59,10 +59,10 @@ final class PostgresSpace {
         %1$s, sampled.*
       FROM pg_class log JOIN pg_stat_user_tables counted ON counted.relid = log.oid,
         (SELECT count(*),
-            sum(CASE WHEN bytes_of_key > %2$d THEN 18 ELSE bytes_of_key END
-              + CASE WHEN bytes_of_value > %2$d THEN 18 ELSE bytes_of_value END),
-            sum(CASE WHEN bytes_of_key > %2$d THEN bytes_of_key ELSE 0 END
-              + CASE WHEN bytes_of_value > %2$d THEN bytes_of_value ELSE 0 END)
+            sum(CASE WHEN bytes_of_key > %2$s THEN 18 ELSE bytes_of_key END
+              + CASE WHEN bytes_of_value > %2$s THEN 18 ELSE bytes_of_value END),
+            sum(CASE WHEN bytes_of_key > %2$s THEN bytes_of_key ELSE 0 END
+              + CASE WHEN bytes_of_value > %2$s THEN bytes_of_value ELSE 0 END)
           FROM (SELECT pg_column_size(key) AS bytes_of_key,
                 coalesce(pg_column_size(value), 0) AS bytes_of_value
               FROM {log} TABLESAMPLE SYSTEM (%1$s) REPEATABLE (0)) sample) sampled

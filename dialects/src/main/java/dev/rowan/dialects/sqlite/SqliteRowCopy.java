@@ -30,7 +30,7 @@ final class SqliteRowCopy {
       "SELECT CASE WHEN %s THEN length(l.key) + coalesce(length(l.value), 0)".formatted(FITS)
           + " WHEN l.id NOT NULL THEN 0"
           + " WHEN EXISTS (SELECT 1 FROM history WHERE id = CAST(j.key AS INTEGER)) THEN 0"
-          + " ELSE %d END FROM json_each(?) j LEFT%s ORDER BY j.rowid".formatted(LOST, JOINED);
+          + " ELSE %s END FROM json_each(?) j LEFT%s ORDER BY j.rowid".formatted(LOST, JOINED);
 
   /**
    * OR FAIL avoids the need for a statement journal. An error aborts the whole transaction anyway.
