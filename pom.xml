@@ -100,6 +100,11 @@
     <failsafe.timeout>2400</failsafe.timeout>
     <!-- Most tests finish before the optimising compiler pays off. Only ".ci/long seeds" enables it. -->
     <test.jit.level>1</test.jit.level>
+    <!-- An embedded server runs in its host's locale, so the unit tests run in one that exposes any dependence on
+      it: Turkish has a dotless i and a decimal comma, the digits aren't ASCII, and the time zone has daylight
+      saving time. -->
+    <test.locale>-Duser.language=tr -Duser.country=TR -Duser.extensions=u-nu-fullwide -Duser.timezone=Europe/Berlin</test.locale>
+    <it.locale>-Duser.language=en -Duser.country=US</it.locale>
     <test.jvm.flags>--enable-native-access=ALL-UNNAMED -XX:+UseSerialGC -XX:TieredStopAtLevel=${test.jit.level} -XX:ReservedCodeCacheSize=240m -Djunit.jupiter.extensions.autodetection.enabled=true -Djunit.jupiter.execution.timeout.thread.mode.default=separate_thread -Djunit.jupiter.execution.timeout.threaddump.enabled=true</test.jvm.flags>
     <!-- Disabled warnings: processing, because no annotations are processed; serial, because nothing is serialized;
       options and path, because they concern the JDK and the libraries. -->
@@ -495,7 +500,7 @@
               <rowan.fork>0${surefire.forkNumber}</rowan.fork>
               <rowan.full>${rowan.full}</rowan.full>
             </systemPropertyVariables>
-            <argLine>${test.jvm.flags} -Djunit.jupiter.execution.timeout.default=${test.limit}</argLine>
+            <argLine>${test.jvm.flags} ${test.locale} -Djunit.jupiter.execution.timeout.default=${test.limit}</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -510,7 +515,7 @@
             <systemPropertyVariables>
               <rowan.full>${rowan.full}</rowan.full>
             </systemPropertyVariables>
-            <argLine>${test.jvm.flags} -Djunit.jupiter.execution.timeout.default=${it.limit}</argLine>
+            <argLine>${test.jvm.flags} ${it.locale} -Djunit.jupiter.execution.timeout.default=${it.limit}</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>

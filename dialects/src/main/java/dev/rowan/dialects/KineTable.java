@@ -231,7 +231,7 @@ public final class KineTable implements AutoCloseable {
   private static void checkCount(long received, long counted) throws SQLException {
     if (received != counted) {
       throw new SQLException(
-          "the database returned %d of %d rows. Check whether a setting or a proxy limits results"
+          "the database returned %s of %s rows. Check whether a setting or a proxy limits results"
               .formatted(received, counted));
     }
   }

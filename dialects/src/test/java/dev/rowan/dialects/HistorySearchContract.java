@@ -12,6 +12,7 @@ import dev.rowan.dialects.History.Keys;
 import dev.rowan.dialects.History.Page;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -69,7 +70,7 @@ public interface HistorySearchContract extends LogFixture {
     int most = History.SEARCH_ROWS_MAX;
     List<LogRow> rows = new ArrayList<>();
     for (int i = 0; i < most + 2; i++) {
-      String key = "k%05d.".formatted(i);
+      String key = String.format(Locale.ROOT, "k%05d.", i);
       // A search that starts at the newest row reaches its row limit at row 2, in the middle of a
       // revision.
       rows.add(i == 2 ? batches().sameRevision(rows.getLast(), key) : batches().put(key, ""));

@@ -135,7 +135,7 @@ record Distribution(Path directory) {
         Files.deleteIfExists(cache);
         Files.deleteIfExists(cache.resolveSibling(kind + ".aot.config"));
         Packaging.warn(
-            "attempt %d of %d to train %s failed: %s"
+            "attempt %s of %s to train %s failed: %s"
                 .formatted(attempt, TRAININGS_MAX, cache, e.getMessage()));
       }
     }

@@ -64,7 +64,7 @@ record BumpCommand(Endpoint endpoint, Path record, OptionalLong amount) implemen
     }
     try {
       RevisionSkip skip = LastServed.bump(endpoint, record, amount);
-      return "raised the revision of %s from %d to %d, and compacted it at that revision\n"
+      return "raised the revision of %s from %s to %s, and compacted it at that revision\n"
           .formatted(endpoint, skip.from(), skip.to());
     } catch (LogException | IllegalArgumentException e) {
       throw new CommandException(String.valueOf(e.getMessage()), e);

@@ -97,7 +97,7 @@ public sealed interface Invocation {
     @Override
     public String run(ProgressBar progress) throws CommandException {
       Export.Report report = Export.write(from, file, at, progress);
-      return "exported to %s: %d bytes, revision %d, %d keys\n"
+      return "exported to %s: %s bytes, revision %s, %s keys\n"
               .formatted(file, report.bytes(), report.revision(), report.keys())
           + memberNote(from, at);
     }

@@ -73,7 +73,7 @@ final class BatchOutcomes {
           restored
               ? "it was restored from a different file than the leader's, or with different"
                   + " flags. Restore every member from a copy of the same snapshot or directory"
-              : ("entry %d expects position %d (token %x), but this member is at position %d"
+              : ("entry %s expects position %s (token %x), but this member is at position %s"
                       + " (token %x)")
                   .formatted(at.index(), position, token, head.position(), head.token()));
     }

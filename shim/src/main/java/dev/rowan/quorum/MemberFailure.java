@@ -32,7 +32,7 @@ public final class MemberFailure extends Exception {
           + "stop them and start this member with --force-new-cluster";
     }
     String reason = root.getMessage();
-    return "the member cannot go on with its data directory %s, where %d bytes are free: %s. Once the"
+    return "the member cannot go on with its data directory %s, where %s bytes are free: %s. Once the"
             .formatted(data, directory.toFile().getUsableSpace(), reason == null ? root : reason)
         + " cause is fixed, restart the member: it will fetch the missing data from the "
         + "other members";

@@ -528,9 +528,9 @@ class MirrorTest {
     String at = "--endpoints=" + mirror.url();
     assertThat(command(0, List.of("show", "changed", "--at=2", at))).contains("first");
     assertThat(command(1, List.of("show", "kept", "--at=" + (copied + 1), at)))
-        .contains("gap of the history", "are %d and %d".formatted(copied, compacted));
+        .contains("gap of the history", "are %s and %s".formatted(copied, compacted));
     assertThat(command(0, List.of("history", "changed", at)))
-        .contains("gap between revisions %d and %d".formatted(copied, compacted));
+        .contains("gap between revisions %s and %s".formatted(copied, compacted));
     await().until(() -> page(mirror, "/metrics").contains("rowan_follow_recopies_total 1"));
     await()
         .ignoreExceptions()

@@ -118,7 +118,7 @@ final class SimulatedClient implements Runnable {
     long read = kv.range(RangeRequest.newBuilder().setKey(key()).build()).getHeader().getRevision();
     long wanted = simulation.sourceLost ? newestOfMirror : newest;
     if (!direct && read < wanted) {
-      promises.broken("a read saw revision %d after %d was acknowledged".formatted(read, wanted));
+      promises.broken("a read saw revision %s after %s was acknowledged".formatted(read, wanted));
     }
   }
 

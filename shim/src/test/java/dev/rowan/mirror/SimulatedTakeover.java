@@ -292,7 +292,7 @@ final class SimulatedTakeover implements AutoCloseable {
       boolean fenced = source.alarms().stream().anyMatch(a -> a.getMemberID() == now.getFence());
       if (!fenced || rivalOwns || source.view().revision() != operator.fencedRevision(now)) {
         promises.broken(
-            "two stores are writable: the source is at %d with %s, the mirror has %s"
+            "two stores are writable: the source is at %s with %s, the mirror has %s"
                 .formatted(source.view().revision(), source.alarms(), now));
       }
     }

@@ -82,7 +82,7 @@ final class TakeoverPromises {
   void markedComplete(long revision) {
     long acknowledged = newestOfMirror.get();
     if (revision < acknowledged) {
-      broken("the mirror is complete at %d, but acknowledged %d".formatted(revision, acknowledged));
+      broken("the mirror is complete at %s, but acknowledged %s".formatted(revision, acknowledged));
     }
   }
 
@@ -100,7 +100,7 @@ final class TakeoverPromises {
                     SourceWatch::revision, LinkedHashMap::new, Collectors.toList()))
             .entrySet()) {
       if (revision.getKey() != ++last) {
-        broken("a watcher got revision %d in place of %d".formatted(revision.getKey(), last));
+        broken("a watcher got revision %s in place of %s".formatted(revision.getKey(), last));
       }
       List<Event> other = revisions.putIfAbsent(revision.getKey(), revision.getValue());
       if (other != null && !other.equals(revision.getValue())) {
@@ -139,6 +139,6 @@ final class TakeoverPromises {
     assertThat(keys).containsExactlyInAnyOrderElementsOf(replayed.values());
     assertThat(keys).allMatch(kv -> kv.getLease() == 0 || leasesKept.containsKey(kv.getLease()));
     leases.forEach((id, ttlSeconds) ->
-        assertThat(leasesKept.getOrDefault(id, 0L)).as("lease %d", id).isEqualTo(ttlSeconds));
+        assertThat(leasesKept.getOrDefault(id, 0L)).as("lease %s", id).isEqualTo(ttlSeconds));
   }
 }

@@ -63,7 +63,7 @@ final class QuorumSimulationTest {
     }
 
     System.out.printf(
-        "%d histories, %d broke a promise, %d runbooks%n", SCENARIOS, broken.size(), runbooks);
+        "%s histories, %s broke a promise, %s runbooks%n", SCENARIOS, broken.size(), runbooks);
     assertThat(broken).isEmpty();
   }
 

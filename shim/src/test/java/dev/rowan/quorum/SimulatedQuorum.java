@@ -149,7 +149,7 @@ final class SimulatedQuorum {
       String states =
           quorum.known().stream().map(SimulatedMember::state).collect(Collectors.joining("\n"));
       throw new AssertionError(
-          "history %d: %s%n%s%n%s%n%s"
+          "history %s: %s%n%s%n%s%n%s"
               .formatted(seed, quorum.steps, e, states, quorum.archiveListing()),
           e);
     } finally {
@@ -350,7 +350,7 @@ final class SimulatedQuorum {
     while (done < count && client.write(member)) {
       done++;
     }
-    steps.add("write %d of %d at %s".formatted(done, count, member));
+    steps.add("write %s of %s at %s".formatted(done, count, member));
   }
 
   private void awaitArchive() {

@@ -152,7 +152,7 @@ final class FailoverClients {
     String before = changesByRevision.putIfAbsent(row.getModRevision(), meaning);
     if (before != null && !before.equals(meaning)) {
       violations.add(
-          "revision %d has two meanings: %s and %s"
+          "revision %s has two meanings: %s and %s"
               .formatted(row.getModRevision(), before, meaning));
     }
     Long other = value.isEmpty() ? null : revisions.put(value, row.getModRevision());
@@ -162,7 +162,7 @@ final class FailoverClients {
         && other != row.getModRevision()
         && Math.abs(other - row.getModRevision()) < 1_000_000) {
       violations.add(
-          "%s was written at revisions %d and %d".formatted(meaning, other, row.getModRevision()));
+          "%s was written at revisions %s and %s".formatted(meaning, other, row.getModRevision()));
     }
   }
 
@@ -222,7 +222,7 @@ final class FailoverClients {
       observe(row);
       if (row.getModRevision() != cached && row.getModRevision() != cached + 1) {
         violations.add(
-            "the watch went from revision %d to %d".formatted(cached, row.getModRevision()));
+            "the watch went from revision %s to %s".formatted(cached, row.getModRevision()));
       }
       cached = row.getModRevision();
       cache.compute(row.getKey(), (_, _) -> row.getVersion() == 0 ? null : row);
@@ -277,6 +277,6 @@ final class FailoverClients {
 
   @Override
   public synchronized String toString() {
-    return "cache at %d, %d calls waiting".formatted(cached, calls.size());
+    return "cache at %s, %s calls waiting".formatted(cached, calls.size());
   }
 }

@@ -338,10 +338,10 @@ final class FairQuotaTest {
 
   @ParameterizedTest
   @CsvSource({
-    "/registry/events/a/e%d, /registry/events/a/, /registry/events/b/e",
-    "/registry/events/n%d/e, /registry/events/, /registry/secrets/b/s",
+    "/registry/events/a/e%s, /registry/events/a/, /registry/events/b/e",
+    "/registry/events/n%s/e, /registry/events/, /registry/secrets/b/s",
     "/registry/events/a/e, /registry/events/a/e, /registry/events/a/other",
-    "/registry/leases/a/l%d, /registry/leases/a/, /registry/leases/b/l"
+    "/registry/leases/a/l%s, /registry/leases/a/, /registry/leases/b/l"
   })
   void floodOfSmallValuesIsRefusedBeforeItFillsTheHeap(String keys, String owner, String neighbour)
       throws Exception {
@@ -372,9 +372,9 @@ final class FairQuotaTest {
 
   @ParameterizedTest
   @CsvSource({
-    "/registry/kind%2$d/a/o%1$d, /registry/kind",
-    "/tenant-%d/key, the store has",
-    "key-%d, the store has"
+    "/registry/kind%2$s/a/o%1$s, /registry/kind",
+    "/tenant-%s/key, the store has",
+    "key-%s, the store has"
   })
   void floodWithoutALargeOwnerIsRefusedWhenTheMemoryIsExhausted(String keys, String owner)
       throws Exception {

@@ -193,7 +193,7 @@ class HistoryServerTest {
         put(
             channel,
             prefix + i,
-            "{\"apiVersion\":\"v1\",\"kind\":\"ConfigMap\",\"metadata\":{\"name\":\"%d\"}}"
+            "{\"apiVersion\":\"v1\",\"kind\":\"ConfigMap\",\"metadata\":{\"name\":\"%s\"}}"
                 .formatted(i));
       }
       HistoryManifestsRequest deleted =

@@ -238,7 +238,7 @@ final class SimulatedFloods implements AutoCloseable {
 
   @Override
   public String toString() {
-    return "%s of %d bytes, after %d writes".formatted(flood, floodBytes, floodWrites);
+    return "%s of %s bytes, after %s writes".formatted(flood, floodBytes, floodWrites);
   }
 
   @Override

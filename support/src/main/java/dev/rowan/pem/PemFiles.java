@@ -82,7 +82,7 @@ public final class PemFiles {
         found.addAll(LenientCertificates.read(block));
       } catch (CertificateException e) {
         throw new CertificateException(
-            "cannot read certificate %d of %s: %s"
+            "cannot read certificate %s of %s: %s"
                 .formatted(found.size() + 1, file, e.getMessage()),
             e);
       }

@@ -100,7 +100,7 @@ public final class LegacyLocations {
 
   private static String size(Endpoint.Postgres store) throws LogException {
     StoreSummary summary = store.server().findStore(List.of());
-    return "%d keys at revision %d"
+    return "%s keys at revision %s"
         .formatted(store.server().countKeys(), summary == null ? 1 : summary.revision());
   }
 

@@ -87,7 +87,7 @@ final class MysqlLag {
     checkedNanos = nanos;
     if (nanos - movedNanos < STALL_TIMEOUT.toNanos() && nanos - sinceNanos < LAG_MAX.toNanos()) {
       String message =
-          ("the server is at position %d, but the log had reached %d: the server may still"
+          ("the server is at position %s, but the log had reached %s: the server may still"
                   + " be applying earlier writes")
               .formatted(read, known);
       throw new LogException.Unavailable(message, new SQLException(message));

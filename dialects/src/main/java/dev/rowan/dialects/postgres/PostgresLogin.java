@@ -15,6 +15,7 @@ import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.Driver;
 import org.postgresql.PGProperty;
+import org.postgresql.util.GT;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.PSQLState;
 
@@ -141,7 +142,8 @@ final class PostgresLogin {
 
   private String hint(SQLException e, String missingPassword) {
     String message = String.valueOf(e.getMessage());
-    if (message.contains("does not support SSL")) {
+    // The driver translates this message into the language of an embedding application.
+    if (message.contains(GT.tr("The server does not support SSL."))) {
       return ("sslmode=%s (from the endpoint, kine's flags or PGSSLMODE) requires TLS: enable it "
               + "on the server")
           .formatted(PGProperty.SSL_MODE.getOrDefault(properties));

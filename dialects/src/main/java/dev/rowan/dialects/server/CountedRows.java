@@ -92,7 +92,7 @@ public final class CountedRows {
   public static void compare(String table, long received, long counted) throws LogException {
     if (received != counted) {
       String message =
-          ("the database returned %d of %d rows of the table %s. Check whether a setting or a proxy"
+          ("the database returned %s of %s rows of the table %s. Check whether a setting or a proxy"
                   + " limits results, and whether the table's index is damaged")
               .formatted(received, counted, table);
       throw new LogException.Unavailable(message, new SQLException(message));

@@ -257,7 +257,7 @@ public abstract class ServerDatabase {
     for (int attempt = 1; Schema.needsMigration(version, wanted, name); attempt++) {
       if (attempt > MIGRATION_ATTEMPTS) {
         throw new LogException.Corrupt(
-            ("%s: the table %s records migration %d, but the table store doesn't. Restore "
+            ("%s: the table %s records migration %s, but the table store doesn't. Restore "
                     + "all of Rowan's tables from the same backup, or drop them all to start with "
                     + "an empty store")
                 .formatted(name, Schema.MIGRATION_TABLE, version + 1),

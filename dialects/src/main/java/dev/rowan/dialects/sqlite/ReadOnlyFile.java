@@ -92,8 +92,8 @@ public final class ReadOnlyFile {
           KineGuard.has(statement, "table", "history_state") ? Schema.HISTORY : Schema.LOG;
       throw new LogException.Corrupt(
           ("%1$s has Rowan's tables without Rowan's header, as after a restore from .dump. To use it,"
-                  + " run: chmod 600 '%2$s' && sqlite3 '%2$s' 'PRAGMA application_id=%3$d;"
-                  + " PRAGMA user_version=%4$d; PRAGMA auto_vacuum=INCREMENTAL; VACUUM'")
+                  + " run: chmod 600 '%2$s' && sqlite3 '%2$s' 'PRAGMA application_id=%3$s;"
+                  + " PRAGMA user_version=%4$s; PRAGMA auto_vacuum=INCREMENTAL; VACUUM'")
               .formatted(
                   file,
                   file.toString().replace("'", "'\\''"),

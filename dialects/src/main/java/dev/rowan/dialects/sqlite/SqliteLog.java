@@ -240,7 +240,7 @@ public final class SqliteLog implements RewindableLog {
       }
       if (before.position() != batch.expectedPosition()) {
         throw new LogException.Conflict(
-            "the head is at position %d, but the batch expects position %d"
+            "the head is at position %s, but the batch expects position %s"
                 .formatted(before.position(), batch.expectedPosition()));
       }
       if (!open.append(batch)) {

@@ -57,7 +57,7 @@ final class PostgresEndpointTest {
 
   private Endpoint.Postgres overSocket(String query) throws SQLException {
     return parse(
-        "postgres://postgres@/postgres?host=%s&port=%d%s"
+        "postgres://postgres@/postgres?host=%s&port=%s%s"
             .formatted(socketDirectory(), Server.port(), query),
         Map.of());
   }
@@ -113,7 +113,7 @@ final class PostgresEndpointTest {
   @CsvSource({"UTF-8, '', ''", "UTF-8, \uFEFF, ' '", "UTF-16LE, \uFEFF, ''"})
   void passfileToleratesByteOrderMarkUtf16AndTrailingSpace(
       Charset encoding, String mark, String space) throws Exception {
-    String line = "localhost:%d:other:%s:s3\\:cr\\\\t".formatted(Server.port(), USER);
+    String line = "localhost:%s:other:%s:s3\\:cr\\\\t".formatted(Server.port(), USER);
     Path file = directory.resolve("data");
     Files.write(file, (mark + line + space + "\r\n*:*:*:another:p").getBytes(encoding));
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("r--r--r--"));

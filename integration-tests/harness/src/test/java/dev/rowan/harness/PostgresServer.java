@@ -172,7 +172,7 @@ public final class PostgresServer implements DatabaseServer {
       Files.createFile(copy.resolve("standby.signal"));
       Files.writeString(
           copy.resolve("postgresql.auto.conf"),
-          "primary_conninfo = 'host=127.0.0.1 user=postgres port=%d'\n".formatted(port));
+          "primary_conninfo = 'host=127.0.0.1 user=postgres port=%s'\n".formatted(port));
     } catch (IOException | SQLException e) {
       throw new IllegalStateException(e);
     }

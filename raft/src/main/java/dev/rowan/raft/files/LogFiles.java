@@ -65,8 +65,8 @@ public record LogFiles(Path directory) {
       } else if (i == 0 ? file.first() > next : file.first() != next) {
         throw new RaftException.DamagedLog(
             file.path(),
-            ("entries starting at %d are missing before this file, and the state machine "
-                    + "is at entry %d")
+            ("entries starting at %s are missing before this file, and the state machine "
+                    + "is at entry %s")
                 .formatted(next, applied.index()));
       }
     }
@@ -151,10 +151,10 @@ public record LogFiles(Path directory) {
     long broken = file.first() + content.entries();
     long last = file.lastIntactIndexAfter(content);
     if (applied.index() >= broken) {
-      throw damaged(file, content, ", in entry %d, which was already applied".formatted(broken));
+      throw damaged(file, content, ", in entry %s, which was already applied".formatted(broken));
     }
     if (last - broken >= ENTRIES_PER_SYNC) {
-      throw damaged(file, content, ", and %d entries follow".formatted(last - broken));
+      throw damaged(file, content, ", and %s entries follow".formatted(last - broken));
     }
     return Math.max(0, last - broken) + 1;
   }

@@ -58,7 +58,7 @@ public final class OfflineLog {
     if (file.first() > next) {
       throw new RaftException.DamagedLog(
           file.path(),
-          "the entries starting at index %d are missing before this file".formatted(next));
+          "the entries starting at index %s are missing before this file".formatted(next));
     }
     SegmentFile.Content content = file.read((bytes, end) -> entry(LogEntryProto.parseFrom(bytes)));
     if (file.open() && content.damage() == SegmentFile.Damage.TORN) {

@@ -33,7 +33,7 @@ record OutdatedFiles(Path directory, long memberId, LogPosition applied, long co
     if (members == null || members.getIndex() < Math.min(configured, applied.index())) {
       throw new RaftException.DamagedLog(
           directory.resolve(MembersFile.NAME),
-          "the file is missing or outdated, so the members at entry %d are unknown"
+          "the file is missing or outdated, so the members at entry %s are unknown"
               .formatted(applied.index()));
     }
     boolean alone =
@@ -45,14 +45,14 @@ record OutdatedFiles(Path directory, long memberId, LogPosition applied, long co
     if (term < Math.max(last.term(), applied.term())) {
       throw new RaftException.DamagedLog(
           directory.resolve(VoteFile.NAME),
-          "the file is outdated: its term %d is older than this member's entries".formatted(term));
+          "the file is outdated: its term %s is older than this member's entries".formatted(term));
     }
     // The log may end before the applied index only if a snapshot has replaced it. In that case,
     // the configuration entry has the snapshot's index.
     if (last.index() < applied.index() && members.getIndex() < applied.index()) {
       throw new RaftException.DamagedLog(
           directory,
-          ("the newest log file is missing or outdated: entry %d was applied, but is not "
+          ("the newest log file is missing or outdated: entry %s was applied, but is not "
                   + "in the log")
               .formatted(applied.index()));
     }

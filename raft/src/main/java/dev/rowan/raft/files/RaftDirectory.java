@@ -151,7 +151,7 @@ public final class RaftDirectory {
     if (applied.term() > 0) {
       throw new RaftException.DamagedLog(
           current,
-          "the log of member %016x is missing, though its state is at entry %d"
+          "the log of member %016x is missing, though its state is at entry %s"
               .formatted(config.memberId(), applied.index()));
     }
     if (config.start() == RaftConfig.Start.FORCE_NEW) {

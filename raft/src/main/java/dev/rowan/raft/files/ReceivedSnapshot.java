@@ -37,7 +37,7 @@ public record ReceivedSnapshot(Path file, LogPosition position) {
    */
   static ReceivedSnapshot persist(
       Path received, LogPosition position, @Nullable LogEntryProto members) throws IOException {
-    String name = String.format(Locale.ROOT, "received-%d-%d", position.term(), position.index());
+    String name = String.format(Locale.ROOT, "received-%s-%s", position.term(), position.index());
     Path kept = received.resolveSibling(name);
     if (members != null) {
       DurableFiles.write(

@@ -321,7 +321,7 @@ record SegmentFile(Path path, long first, long last) {
 
   /** Returns the newest (in-progress) file of a log, given the index of its first entry. */
   static SegmentFile open(Path directory, long first) {
-    String name = String.format(Locale.ROOT, "log_inprogress_%d", first);
+    String name = String.format(Locale.ROOT, "log_inprogress_%s", first);
     return new SegmentFile(directory.resolve(name), first, -1);
   }
 
@@ -329,7 +329,7 @@ record SegmentFile(Path path, long first, long last) {
    * Renames the in-progress file to the name of a closed segment. The caller syncs the directory.
    */
   SegmentFile renamed(long newLast) throws IOException {
-    Path renamed = path.resolveSibling(String.format(Locale.ROOT, "log_%d-%d", first, newLast));
+    Path renamed = path.resolveSibling(String.format(Locale.ROOT, "log_%s-%s", first, newLast));
     Files.move(path, renamed);
     return new SegmentFile(renamed, first, newLast);
   }

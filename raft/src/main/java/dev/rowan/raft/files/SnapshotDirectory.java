@@ -63,7 +63,7 @@ public record SnapshotDirectory(long memberId, Path path, long logBytes) {
     if (free < needed) {
       throw new PeerError(
           PeerError.Code.REFUSED,
-          "no room for a copy of the store: %s on %s (member %x) has %d bytes free and needs %d. Free some space there"
+          "no room for a copy of the store: %s on %s (member %x) has %s bytes free and needs %s. Free some space there"
               .formatted(path, hostName(), memberId, free, needed));
     }
   }

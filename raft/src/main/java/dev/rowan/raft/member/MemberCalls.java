@@ -32,7 +32,7 @@ final class MemberCalls implements AutoCloseable {
   CompletableFuture<ByteString> call(long peerId, ByteString request, Duration atMost) {
     if (peerId == memberId || request.size() > limits.entryBytesMax()) {
       throw new IllegalArgumentException(
-          ("invalid call of %d bytes to member %016x: the limit is %d bytes, and a member "
+          ("invalid call of %s bytes to member %016x: the limit is %s bytes, and a member "
                   + "can't call itself")
               .formatted(request.size(), peerId, limits.entryBytesMax()));
     }

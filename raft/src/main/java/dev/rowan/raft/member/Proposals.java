@@ -86,7 +86,7 @@ final class Proposals implements AutoCloseable {
   CompletableFuture<LogPosition> propose(ByteString entry) {
     if (entry.size() > limits.entryBytesMax()) {
       throw new IllegalArgumentException(
-          "a proposal of %d bytes exceeds the limit of %d"
+          "a proposal of %s bytes exceeds the limit of %s"
               .formatted(entry.size(), limits.entryBytesMax()));
     }
     if (closed || !leadership.leads()) {

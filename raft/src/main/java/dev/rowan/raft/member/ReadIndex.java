@@ -99,8 +99,8 @@ final class ReadIndex implements AutoCloseable {
                 // terms, for example after a restore that reused the old cluster token.
                 failed.accept(
                     new OtherStoreException(
-                        ("the leader has committed only up to entry %d, but this member "
-                                + "has applied entry %d")
+                        ("the leader has committed only up to entry %s, but this member "
+                                + "has applied entry %s")
                             .formatted(known, own)));
                 index.completeExceptionally(new RaftException.Stopped());
               } else if (thrown == null) {

@@ -178,7 +178,7 @@ final class LeaderAppends {
     if (differs) {
       OtherStoreException other =
           new OtherStoreException(
-              ("the leader's log is missing entry %d of term %d, which this member has "
+              ("the leader's log is missing entry %s of term %s, which this member has "
                       + "applied")
                   .formatted(own.index(), own.term()));
       failed.accept(other);

@@ -137,7 +137,7 @@ class RaftDirectoryTest {
   private static Path received(Cluster cluster, long term) throws IOException {
     Path snapshots = RaftDirectory.snapshots(cluster.config(1, RaftConfig.Start.NEW).dir());
     return Files.createDirectories(snapshots)
-        .resolve("received-%d-%d".formatted(term, RECEIVED_INDEX));
+        .resolve("received-%s-%s".formatted(term, RECEIVED_INDEX));
   }
 
   /**
@@ -161,7 +161,7 @@ class RaftDirectoryTest {
       long term = continueLogAfterSnapshot(cluster);
       Path received = received(cluster, term);
       Ledger.seed(received, "another's", new LogPosition(term, RECEIVED_INDEX));
-      Path older = received.resolveSibling("received-%d-5".formatted(term));
+      Path older = received.resolveSibling("received-%s-5".formatted(term));
       Ledger.seed(older, "older", new LogPosition(term, 5));
 
       cluster.open(1, RaftConfig.Start.NEW);

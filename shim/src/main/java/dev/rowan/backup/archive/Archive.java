@@ -254,8 +254,8 @@ public final class Archive implements AutoCloseable {
     boolean parsed = parse(text, ready);
     if (ready.getVersion() > VERSION) {
       String newer =
-          ("generation %s in %s has format %d, written by a newer Rowan; this version "
-                  + "supports formats up to %d")
+          ("generation %s in %s has format %s, written by a newer Rowan; this version "
+                  + "supports formats up to %s")
               .formatted(name, url, ready.getVersion(), VERSION);
       return new Generation(name, true, null, new ArchiveException(newer));
     }

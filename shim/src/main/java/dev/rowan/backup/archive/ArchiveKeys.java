@@ -75,7 +75,7 @@ public final class ArchiveKeys {
       byte[] key = decode(line);
       if (key.length != KEY_BYTES) {
         throw new IOException(
-            "line %d of %s is not a key of %d bytes in Base64 or hex%s"
+            "line %s of %s is not a key of %s bytes in Base64 or hex%s"
                 .formatted(i + 1, file, KEY_BYTES, advice));
       }
       keys.put(fingerprint(key), ByteString.copyFrom(key));

@@ -128,7 +128,7 @@ public final class ArchiveReport {
       }
       if (locked > 0) {
         throw new CommandException(
-            "%d of %d generations were not verified, because their key is missing\n%s"
+            "%s of %s generations were not verified, because their key is missing\n%s"
                 .formatted(locked, generations.size(), text.toString().strip()));
       }
       return text + archive.missingDataWarning();

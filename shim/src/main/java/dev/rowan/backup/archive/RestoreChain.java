@@ -283,7 +283,7 @@ public record RestoreChain(List<RestorePoint> points, long revision) {
   String missing() {
     return contiguousCount() == 0
         ? generation().notReadyReason()
-        : "segment %d of generation %s is missing"
+        : "segment %s of generation %s is missing"
             .formatted(contiguousCount(), generation().name());
   }
 

@@ -77,7 +77,7 @@ public record RestorePoint(
     String own =
         number == 0
             ? SNAPSHOT
-            : String.format(Locale.ROOT, "%08d-%d-%s", number, revision, formatTime(time));
+            : String.format(Locale.ROOT, "%08d-%s-%s", number, revision, formatTime(time));
     return generation.name() + "/" + own;
   }
 

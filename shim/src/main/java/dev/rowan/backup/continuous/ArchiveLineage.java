@@ -245,7 +245,7 @@ final class ArchiveLineage {
     raiseRevisionPast(
         new KnownState(last.getRevision(), null, 0, false, millis, "the archive " + archive));
     throw new ArchiveException(
-        "%s has writes that this store lacks, up to revision %d of generation %s%s"
+        "%s has writes that this store lacks, up to revision %s of generation %s%s"
             .formatted(archive, last.getRevision(), last.getGeneration(), ADVICE));
   }
 

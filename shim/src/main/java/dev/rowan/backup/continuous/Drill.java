@@ -176,7 +176,7 @@ final class Drill {
   private void require(boolean same, String what) throws ArchiveException {
     if (!same) {
       throw new ArchiveException(
-          "the restore of generation %s differs from the store at revision %d, in %s"
+          "the restore of generation %s differs from the store at revision %s, in %s"
               .formatted(point.generation().name(), head.revision(), what));
     }
   }

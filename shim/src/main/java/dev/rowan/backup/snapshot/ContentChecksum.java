@@ -58,6 +58,6 @@ final class ContentChecksum implements LogScans.ScanVisitor {
 
   @Override
   public String toString() {
-    return "%d changes of keys with CRC-32C %08x".formatted(rows, rowChecksum.value());
+    return "%s changes of keys with CRC-32C %08x".formatted(rows, rowChecksum.value());
   }
 }

@@ -32,7 +32,7 @@ public final class ProgressBar implements Progress {
     if (percent != shown) {
       shown = percent;
       int full = (int) (percent * WIDTH / PERCENT);
-      out.printf("\r[%s%s] %3d%%", "#".repeat(full), ".".repeat(WIDTH - full), percent);
+      out.printf("\r[%s%s] %3s%%", "#".repeat(full), ".".repeat(WIDTH - full), percent);
       out.flush();
     }
   }

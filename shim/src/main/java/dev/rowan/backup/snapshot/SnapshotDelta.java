@@ -166,8 +166,8 @@ public final class SnapshotDelta {
       int different = expected - kept.cardinality() + unknown.size();
       if (different > 0) {
         throw new Diverged(
-            ("%d keys have different changes in the source and in the mirror up to "
-                    + "revision %d")
+            ("%s keys have different changes in the source and in the mirror up to "
+                    + "revision %s")
                 .formatted(different, copy.revision()));
       }
       List<ByteString> deleted = new ArrayList<>();

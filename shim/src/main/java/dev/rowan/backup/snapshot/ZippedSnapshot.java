@@ -41,7 +41,7 @@ final class ZippedSnapshot {
               .toList();
       if (files.size() != 1) {
         throw new CommandException(
-            "%s is a ZIP archive with %d files: unpack it, and specify the snapshot file"
+            "%s is a ZIP archive with %s files: unpack it, and specify the snapshot file"
                 .formatted(file, files.size()));
       }
       return unpack(zip, files.getFirst(), TempFile.nearestExistingDirectory(directory));

@@ -190,12 +190,12 @@ public final class LiveImport {
     }
     if (theirs.getHash() != ours.hash()) {
       throw new CommandException(
-          ("%s has a different HashKV at revision %d (%08x) than its source (%08x): delete"
+          ("%s has a different HashKV at revision %s (%08x) than its source (%08x): delete"
                   + " the imported store")
               .formatted(report.target(), ours.revision(), ours.hash(), theirs.getHash()));
     }
     return Imported.EQUAL_HASH
-        + "%d matches the source: %08x".formatted(ours.revision(), ours.hash());
+        + "%s matches the source: %08x".formatted(ours.revision(), ours.hash());
   }
 
   private static String notCompared(String why) {

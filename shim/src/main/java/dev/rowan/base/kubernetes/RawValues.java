@@ -47,7 +47,7 @@ public final class RawValues {
    * UndecodableValues#mayBeSecret}).
    */
   public static String hidden(ByteString value) {
-    return "# This value is hidden, because it may be a Secret that Rowan can't decode: %d bytes.\n"
+    return "# This value is hidden, because it may be a Secret that Rowan can't decode: %s bytes.\n"
         .formatted(value.size());
   }
 
@@ -59,7 +59,7 @@ public final class RawValues {
   static String describe(
       KubernetesObject object, ByteString content, boolean hidden, @Nullable LimitException limit) {
     if (object.encryption() != null) {
-      return "# kube-apiserver has encrypted this object with %s: %d bytes.\n"
+      return "# kube-apiserver has encrypted this object with %s: %s bytes.\n"
           .formatted(object.encryption(), content.size());
     }
     String reason = limit == null ? "" : ", because " + limit.getMessage();
@@ -98,7 +98,7 @@ public final class RawValues {
   }
 
   private static String truncationNotice(ByteString value) {
-    return "# Rowan shows at most %d MiB as hex. %d more bytes follow.\n"
+    return "# Rowan shows at most %s MiB as hex. %s more bytes follow.\n"
         .formatted(DecodeBudget.VALUE_BYTES_MAX >> 20, value.size() - DecodeBudget.VALUE_BYTES_MAX);
   }
 

@@ -112,7 +112,7 @@ public final class ValueChanges {
         && before.charAt(at) == after.charAt(at)) {
       at++;
     }
-    return "after %d characters: %s → %s"
+    return "after %s characters: %s → %s"
         .formatted(at, shown(before.substring(at)), shown(after.substring(at)));
   }
 

@@ -51,7 +51,7 @@ final class EncryptedObjects {
     }
     Duration wait = WAIT_MIN.plus(WAIT_PER_OBJECT.multipliedBy(written.size()));
     notes.accept(
-        "waiting %d s to see whether Kubernetes keeps the encrypted objects"
+        "waiting %s s to see whether Kubernetes keeps the encrypted objects"
             .formatted(wait.toSeconds()));
     Uninterruptibles.sleepUninterruptibly(wait);
     List<String> remedies = new ArrayList<>();
@@ -78,10 +78,10 @@ final class EncryptedObjects {
   private static String remedy(String key, long revision) {
     Matcher parts = CORE_KEY.matcher(key);
     if (!parts.matches()) {
-      return "# %s: list its resource with kubectl get --raw and resourceVersion=%d&resourceVersionMatch=Exact, and create it without ownerReferences"
+      return "# %s: list its resource with kubectl get --raw and resourceVersion=%s&resourceVersionMatch=Exact, and create it without ownerReferences"
           .formatted(key, revision);
     }
-    return ("kubectl get --raw '/api/v1/namespaces/%s/%s?fieldSelector=metadata.name=%s&resourceVersion=%d&resourceVersionMatch=Exact'"
+    return ("kubectl get --raw '/api/v1/namespaces/%s/%s?fieldSelector=metadata.name=%s&resourceVersion=%s&resourceVersionMatch=Exact'"
             + " | kubectl patch --local -f - -o json --type=merge -p '{\"metadata\":{\"ownerReferences\":null,\"resourceVersion\":null}}'"
             + " | kubectl create -f -")
         .formatted(parts.group(2), parts.group(1), parts.group(3), revision);

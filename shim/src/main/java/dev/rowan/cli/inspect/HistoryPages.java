@@ -54,7 +54,7 @@ record HistoryPages(HistorySource source, Inspection inspection, KeyNames.Keys k
     }
     return source.changes(one.build()).getGapsList().stream()
         .map(gap ->
-            ("the history has a gap between revisions %d and %d, because the source "
+            ("the history has a gap between revisions %s and %s, because the source "
                     + "compacted them before they were copied. In this gap, the history contains "
                     + "only the last change of each key, and lists all deletions at the start of "
                     + "the gap")

@@ -102,10 +102,10 @@ public final class Inspector {
     String name = "namespace " + VisibleText.of(inspection.names().namespace());
     if (inspection.query() instanceof Inspection.Query.Deleted) {
       notes.accept(
-          "the deletion of %s started after revision %d".formatted(name, deleted.before()));
+          "the deletion of %s started after revision %s".formatted(name, deleted.before()));
     } else if (deleted.current()) {
       notes.accept(
-          ("the deletion of %s had already started by then. --at %d shows it just before "
+          ("the deletion of %s had already started by then. --at %s shows it just before "
                   + "the deletion")
               .formatted(name, deleted.before()));
     }

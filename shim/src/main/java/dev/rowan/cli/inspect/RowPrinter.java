@@ -87,7 +87,7 @@ interface RowPrinter {
       started = true;
       if (named) {
         out.accept(
-            "# %s, revision %d, %s%s%n"
+            "# %s, revision %s, %s%s%n"
                 .formatted(
                     VisibleText.of(HistoryPages.name(row)),
                     row.getKv().getModRevision(),
@@ -190,7 +190,7 @@ interface RowPrinter {
       String what = change(row);
       String manager = row.getExplanation().getManager();
       out.accept(
-          "%s  revision %d  %s, %d bytes%s%s%n"
+          "%s  revision %s  %s, %s bytes%s%s%n"
               .formatted(
                   time(row),
                   row.getKv().getModRevision(),

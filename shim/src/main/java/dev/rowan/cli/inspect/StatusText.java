@@ -112,7 +112,7 @@ final class StatusText {
     long quota = status.getQuotaBytes();
     return quota == 0
         ? size(status.getUsedBytes()) + ", no quota"
-        : "%s of %s (%d%%, quota policy %s)"
+        : "%s of %s (%s%%, quota policy %s)"
             .formatted(
                 size(status.getUsedBytes()),
                 size(quota),
@@ -156,7 +156,7 @@ final class StatusText {
     String source = String.join(",", follow.getUrlsList());
     return switch (follow.getPhase()) {
       case FOLLOWING, SWITCHING ->
-          "follows %s, %s and %d ms behind"
+          "follows %s, %s and %s ms behind"
               .formatted(source, count(follow.getLagRevisions(), "revision"), follow.getLagMs());
       case FROZEN -> "frozen";
       case OWN, UNRECOGNIZED -> "has taken over from " + source;

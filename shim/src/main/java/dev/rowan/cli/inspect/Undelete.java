@@ -272,7 +272,7 @@ public final class Undelete {
               + "store. Prefer rowan deleted --output manifest");
     }
     int deleted = encrypted.check(key -> read(key).getModRevision() != 0, notes);
-    String counts = "%d, skipped: %d, already identical: %d".formatted(changed, skipped, unchanged);
+    String counts = "%s, skipped: %s, already identical: %s".formatted(changed, skipped, unchanged);
     if (!writes()) {
       notes.accept(
           "keys to write: "

@@ -65,10 +65,10 @@ public final class Comparison {
       copy.store.hashKv(HashKVRequest.newBuilder().setRevision(revision).build(), into(local));
       int remote = member.etcd.hash(revision).getHash();
       if (remote == BlockingCalls.await(local).getHash()) {
-        return "HashKV at revision %d is equal: %08x".formatted(revision, remote);
+        return "HashKV at revision %s is equal: %08x".formatted(revision, remote);
       }
     }
-    return "all %d keys at revision %d are equal".formatted(compareKeys(revision), revision);
+    return "all %s keys at revision %s are equal".formatted(compareKeys(revision), revision);
   }
 
   private long compareKeys(long revision) throws CommandException, InterruptedException {
@@ -86,7 +86,7 @@ public final class Comparison {
       if (!remote.getKvsList().equals(BlockingCalls.await(local).getKvsList())
           || remote.getMore() != BlockingCalls.await(local).getMore()) {
         throw new CommandException(
-            "%s and Rowan have different keys at revision %d".formatted(member, revision));
+            "%s and Rowan have different keys at revision %s".formatted(member, revision));
       }
       keys += remote.getKvsCount();
       if (!remote.getMore()) {

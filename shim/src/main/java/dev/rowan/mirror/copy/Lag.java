@@ -114,7 +114,7 @@ public final class Lag {
   public synchronized String describeLastResponse() {
     return lastResponseNanos.isEmpty()
         ? "The source has not responded since this server started"
-        : "The source last responded %d s ago, at revision %d"
+        : "The source last responded %s s ago, at revision %s"
             .formatted(
                 Duration.ofNanos(nanoTime.getAsLong() - lastResponseNanos.getAsLong()).toSeconds(),
                 sourceRevision);

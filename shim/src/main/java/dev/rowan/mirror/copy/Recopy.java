@@ -188,8 +188,8 @@ public final class Recopy {
     // also skips proxies (which list no members), because they may forward to one.
     if (missed > status.getRaftIndex() && !member.isRowan() && !member.members().isEmpty()) {
       throw restored(
-          ("the source is %d revisions ahead of the mirror, but its Raft log has had only "
-                  + "%d entries")
+          ("the source is %s revisions ahead of the mirror, but its Raft log has had only "
+                  + "%s entries")
               .formatted(missed, status.getRaftIndex()));
     }
     long bytes = status.getDbSize();

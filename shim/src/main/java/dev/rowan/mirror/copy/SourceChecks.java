@@ -78,7 +78,7 @@ public final class SourceChecks {
     }
     if (quotaBytes >= 0 && status.getDbSizeInUse() > quotaBytes) {
       throw new CommandException(
-          ("%s contains %d bytes, but Rowan's quota is %d. Raise Rowan's "
+          ("%s contains %s bytes, but Rowan's quota is %s. Raise Rowan's "
                   + "--quota-backend-bytes, or compact the source")
               .formatted(member, status.getDbSizeInUse(), quotaBytes));
     }
@@ -118,7 +118,7 @@ public final class SourceChecks {
           status.getDbSize() + storeBytes);
     } catch (IOException e) {
       throw new CommandException(
-          ("no space for the initial copy: %s. The source's snapshot has %d bytes. Enlarge"
+          ("no space for the initial copy: %s. The source's snapshot has %s bytes. Enlarge"
                   + " the volume, or compact and defragment the source")
               .formatted(e.getMessage(), status.getDbSize()),
           e);
@@ -134,7 +134,7 @@ public final class SourceChecks {
     // larger, so a source with the same limit rejects it.
     return limits.requestBytesMax() <= PROBED_BYTES_MAX
             && member.withTimeout(PROBE_MAX).acceptsBytes(limits.requestBytesMax())
-        ? ("%s accepts requests of more than %d bytes, which Rowan rejects. Give Rowan the source's"
+        ? ("%s accepts requests of more than %s bytes, which Rowan rejects. Give Rowan the source's"
                 + " --max-request-bytes")
             .formatted(member, limits.requestBytesMax())
         : null;
@@ -147,7 +147,7 @@ public final class SourceChecks {
   public static @Nullable String longerTransactions(SourceClient member, RequestChecks limits) {
     return limits.txnOpsMax() <= PROBED_OPS_MAX
             && member.withTimeout(PROBE_MAX).acceptsOperations(limits.txnOpsMax() + 1)
-        ? ("%s accepts transactions of more than %d operations, which Rowan rejects. Give Rowan the"
+        ? ("%s accepts transactions of more than %s operations, which Rowan rejects. Give Rowan the"
                 + " source's --max-txn-ops")
             .formatted(member, limits.txnOpsMax())
         : null;

@@ -283,7 +283,7 @@ public final class SourcePoller {
     if (change != null && !member.containsChange(change)) {
       throw SourceLostException.diverged(
           ("the source's events are inconsistent with the mirror: %s has different "
-                  + "contents at revision %d")
+                  + "contents at revision %s")
               .formatted(member, revision));
     }
   }

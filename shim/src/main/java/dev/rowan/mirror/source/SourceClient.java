@@ -230,7 +230,7 @@ public final class SourceClient implements AutoCloseable {
 
   public SourceLostException wentBackwards(long revision, long known) {
     return SourceLostException.diverged(
-        "the source went backwards: %s is at revision %d, but the mirror is at revision %d"
+        "the source went backwards: %s is at revision %s, but the mirror is at revision %s"
             .formatted(this, revision, known));
   }
 

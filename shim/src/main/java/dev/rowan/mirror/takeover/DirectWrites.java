@@ -122,7 +122,7 @@ public final class DirectWrites {
     BitSet deletions = seen.deletionsOfClients(lease -> after.mayHaveExpired(lease, before));
     Set<Long> renewed = after.renewedSince(before);
     String summary =
-        "all %d puts came through Rowan, and so did %d deletions and the renewals of %d leases"
+        "all %s puts came through Rowan, and so did %s deletions and the renewals of %s leases"
             .formatted(seen.puts.cardinality(), deletions.cardinality(), renewed.size());
     BitSet writes = (BitSet) seen.puts.clone();
     writes.or(deletions);
@@ -133,8 +133,8 @@ public final class DirectWrites {
     if (!writes.isEmpty()) {
       long revision = seen.first + writes.length() - 1;
       throw new CommandException(
-          ("a client still writes to the source directly: %d of %d puts and deletions did not come"
-                  + " through Rowan, the last at revision %d%s. Point that client at Rowan")
+          ("a client still writes to the source directly: %s of %s puts and deletions did not come"
+                  + " through Rowan, the last at revision %s%s. Point that client at Rowan")
               .formatted(writes.cardinality(), all, revision, key(member, revision)));
     }
     if (!renewed.isEmpty()) {
@@ -151,7 +151,7 @@ public final class DirectWrites {
     long id = leases.iterator().next();
     String key = member.keysOf(id).stream().map(DirectWrites::describeKey).findFirst().orElse("");
     return new CommandException(
-        ("a client still renews leases at the source directly: %d of them, such as %x%s. Point"
+        ("a client still renews leases at the source directly: %s of them, such as %x%s. Point"
                 + " that client at Rowan")
             .formatted(leases.size(), id, key));
   }
@@ -162,7 +162,7 @@ public final class DirectWrites {
       long longest =
           leases.stream().mapToLong(LeaseTimeToLiveResponse::getGrantedTTL).max().orElseThrow();
       report.accept(
-          "%d leases with a TTL of up to %d s were not due for renewal during the check, so their holders are unknown"
+          "%s leases with a TTL of up to %s s were not due for renewal during the check, so their holders are unknown"
               .formatted(leases.size(), longest));
     }
   }

@@ -44,7 +44,7 @@ record ForcedSwitch(
     StoppedSource.check(source, ownership, request.getAssumeStopped());
     if (ownership.getIncomplete() && !request.getAcceptIncomplete()) {
       throw new CommandException(
-          ("the mirror ends at revision %d, and may be missing later writes that Rowan "
+          ("the mirror ends at revision %s, and may be missing later writes that Rowan "
                   + "acknowledged while the mirror was bypassed. If the source has no newer"
                   + " backup, add --accept-incomplete")
               .formatted(copy.revision()));
@@ -56,8 +56,8 @@ record ForcedSwitch(
     long taken =
         copy.run(new Command.MoveOwnership(ownership, own.build(), null)).getTakenRevision();
     log.atWarn().addKeyValue("revision", taken).log("took over without fencing the source");
-    return ("Rowan owns the store, since revision %d%s. %s. It may lack direct writes to the "
-            + "source after revision %d, and leases without keys that the source granted in its "
+    return ("Rowan owns the store, since revision %s%s. %s. It may lack direct writes to the "
+            + "source after revision %s, and leases without keys that the source granted in its "
             + "last few seconds. The source is not fenced: never start it again")
         .formatted(
             taken,

@@ -129,7 +129,7 @@ public final class Switch {
     }
     return String.format(
         Locale.ROOT,
-        "%s %s at revision %d, %d revisions and %.1f s behind%s%s",
+        "%s %s at revision %s, %s revisions and %.1f s behind%s%s",
         ownership.getPhase() == Ownership.Phase.SWITCHING ? "switching from" : "following",
         Joiner.on(',').join(source.urls(ownership).all()),
         copy.revision(),
@@ -191,14 +191,14 @@ public final class Switch {
     SourceChecks.checkUsers(member, copy);
     if (quota >= 0 && copy.store.bytesInUse() >= quota) {
       throw new CommandException(
-          "the mirror uses %d bytes, and Rowan's quota is %d. Raise --quota-backend-bytes"
+          "the mirror uses %s bytes, and Rowan's quota is %s. Raise --quota-backend-bytes"
               .formatted(copy.store.bytesInUse(), quota));
     }
     checkLimits(member, report);
     BlockingCalls.await(copy.awaitRevision(ownership, member.position(copy.compactRevision())));
     report.accept(Comparison.of(copy, member));
     if (observe.isPositive()) {
-      report.accept("looking for direct writes for %d s".formatted(observe.toSeconds()));
+      report.accept("looking for direct writes for %s s".formatted(observe.toSeconds()));
       directWrites.observe(member, observe, report);
     }
   }
@@ -255,7 +255,7 @@ public final class Switch {
         .addKeyValue("revision", own.getTakenRevision())
         .addKeyValue("millis", millis)
         .log("took over from the source");
-    return ("Rowan owns the store, since revision %d. Writes paused for %d ms. The source is"
+    return ("Rowan owns the store, since revision %s. Writes paused for %s ms. The source is"
             + " fenced: stop it now, and never disarm its alarm")
         .formatted(own.getTakenRevision(), millis);
   }
@@ -367,7 +367,7 @@ public final class Switch {
     Ownership frozen = ownership.toBuilder().setPhase(Ownership.Phase.FROZEN).build();
     var _ = copy.run(new Command.MoveOwnership(ownership, frozen, null));
     log.atWarn().addKeyValue("revision", copy.revision()).log("froze the store");
-    return ("the store is frozen at revision %d, and writes are paused. Restore its snapshot into"
+    return ("the store is frozen at revision %s, and writes are paused. Restore its snapshot into"
             + " a new etcd cluster, and run rowan switch --follow URLS")
         .formatted(copy.revision());
   }

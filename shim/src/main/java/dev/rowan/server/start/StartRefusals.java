@@ -78,7 +78,7 @@ final class StartRefusals {
       case TwoCandidates two -> twoCandidates(two);
       case Vanished(LastServed record, List<Finding> data) ->
           ("the store in %s disappeared while Rowan served it or waited for its database, at"
-                  + " revision %d. Restore it, or find the right database%s%s")
+                  + " revision %s. Restore it, or find the right database%s%s")
               .formatted(
                   survey.endpoint(),
                   record.head().revision(),
@@ -211,8 +211,8 @@ final class StartRefusals {
 
   private static String sinceImport(TwoCandidates two) {
     Origin origin = requireNonNull(two.store().origin());
-    return ("this store was imported from the %s data in %s at revision %d, but that data is now "
-            + "at revision %d")
+    return ("this store was imported from the %s data in %s at revision %s, but that data is now "
+            + "at revision %s")
         .formatted(
             origin.program(),
             location(two.other()),
@@ -336,7 +336,7 @@ final class StartRefusals {
             .flatMap(one -> one.peerUrls().stream().map(url -> one.name() + "=" + url))
             .collect(Collectors.joining(","));
     boolean flagsNameAll = member != null && member.members().size() >= cluster.size();
-    return ("stop the clients, and then all %d members of that etcd cluster, because Rowan cannot"
+    return ("stop the clients, and then all %s members of that etcd cluster, because Rowan cannot"
             + " join them. Its file may list former members, so compare with etcdctl member list. "
             + "Then %s%s")
         .formatted(
@@ -466,7 +466,7 @@ final class StartRefusals {
     }
     try {
       long keys = countKeys(data);
-      return "%d %s at revision %d".formatted(keys, keys == 1 ? "key" : "keys", revision);
+      return "%s %s at revision %s".formatted(keys, keys == 1 ? "key" : "keys", revision);
     } catch (LogException | IOException e) {
       LOG.debug("the keys cannot be counted", e);
       return "an unknown number of keys at revision " + revision;

@@ -48,7 +48,7 @@ final class DeletionMemory implements AutoCloseable {
     } else if (total + responseBytes > freeBytes) {
       long left = Math.max(ALWAYS_ALLOWED_BYTES, freeBytes - responseBytes) - bytes;
       String reason =
-          "the heap has room to delete %d keys in one request, not %d. Delete them in parts"
+          "the heap has room to delete %s keys in one request, not %s. Delete them in parts"
               .formatted(keys.count() * left / more, keys.count());
       throw new NoMemory(EtcdError.REQUEST_TOO_LARGE.status().withDescription(reason), false);
     } else if (!memory.tryAdd(more, freeBytes)) {

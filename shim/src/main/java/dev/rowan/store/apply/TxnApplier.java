@@ -123,7 +123,7 @@ public final class TxnApplier {
     long changesMax = quota == null ? changeLimit.max(changes) : changeLimit.fitting(changes);
     if (changes.count() > changesMax) {
       String remedy =
-          "the server has enough free memory to change %d keys in one revision. Delete the keys in parts, or attach fewer to a lease"
+          "the server has enough free memory to change %s keys in one revision. Delete the keys in parts, or attach fewer to a lease"
               .formatted(changesMax);
       EtcdException refusal = EtcdError.TOO_MANY_OPS.exception();
       throw quota == null ? refusal : refusal.with(remedy, false);

@@ -216,7 +216,7 @@ final class Recovery {
   private boolean mirrorStep(boolean changed) throws LogException {
     if (!logContains(report(known))) {
       throw new LogException.Corrupt(
-          "the database went backwards: it was at revision %d, and is now at revision %d"
+          "the database went backwards: it was at revision %s, and is now at revision %s"
               .formatted(known.revision(), inspected.head().revision()),
           null);
     }
@@ -435,13 +435,13 @@ final class Recovery {
     if (!missing.isEmpty()) {
       KnownState recorded = failover.recorded();
       boolean ofRecord = recorded != null && !ownReport().equals(report(known));
-      return "it went backwards to revision %d, but %s has seen revision %d"
+      return "it went backwards to revision %s, but %s has seen revision %s"
           .formatted(
               inspected.head().revision(),
               recorded != null && ofRecord ? recorded.source() : "an instance",
               missing.stream().mapToLong(Report::revision).max().orElseThrow());
     }
-    return "it is at revision %d on timeline %s instead of %s, and %s"
+    return "it is at revision %s on timeline %s instead of %s, and %s"
         .formatted(
             inspected.head().revision(),
             inspected.primary().timeline(),

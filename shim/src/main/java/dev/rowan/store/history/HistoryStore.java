@@ -248,8 +248,8 @@ public final class HistoryStore {
     if (!around.isEmpty()) {
       CopyGap gap = around.getFirst();
       throw HistoryRejection.outOfRange(
-          ("revision %d is in a gap of the history: the source was compacted before it was copied."
-                  + " The nearest complete revisions are %d and %d")
+          ("revision %s is in a gap of the history: the source was compacted before it was copied."
+                  + " The nearest complete revisions are %s and %s")
               .formatted(revision, gap.getAfterRevision(), gap.getUntilRevision()));
     }
   }

@@ -121,7 +121,7 @@ final class QuotaRefusals {
           "%s have filled the store up to its reserve (quota %s). %s"
               .formatted(offence.owner.text(), size(quotaBytes), REMEDY);
       case Offence offence ->
-          "%s has filled the store up to its reserve, and holds %d%% of it (%s with old revisions, quota %s). %s"
+          "%s has filled the store up to its reserve, and holds %s%% of it (%s with old revisions, quota %s). %s"
               .formatted(
                   offence.owner.text(),
                   offence.sharePercent(),
@@ -138,13 +138,13 @@ final class QuotaRefusals {
           "%s has too many keys or revisions, which use %s of the %s of memory for the key index. %s, or when the server gets more memory"
               .formatted(owner.text(), size(bytes), size(budgetBytes), REMEDY);
       case Cleanup(var offence) ->
-          "%s has filled the store up to its reserve, and has no room left for updates (it holds %d%% of the store, quota %s). Remove the finalizers of its objects, delete other data, or raise --quota-backend-bytes"
+          "%s has filled the store up to its reserve, and has no room left for updates (it holds %s%% of the store, quota %s). Remove the finalizers of its objects, delete other data, or raise --quota-backend-bytes"
               .formatted(offence.owner.text(), offence.sharePercent(), size(quotaBytes));
       case Leases(int leases) ->
-          "%d leases have filled the store up to its reserve. Stop the client that grants them, and revoke them"
+          "%s leases have filled the store up to its reserve. Stop the client that grants them, and revoke them"
               .formatted(leases);
       case LeasesOverMemory(int leases) ->
-          "%d leases use too much memory. Stop the client that grants them and revoke them, or give the server more memory"
+          "%s leases use too much memory. Stop the client that grants them and revoke them, or give the server more memory"
               .formatted(leases);
       case Full _ ->
           "the store is full (quota %s). Delete what isn't needed, or raise --quota-backend-bytes"

@@ -395,14 +395,14 @@ final class ArchiverTest extends BackedUpStores {
       restoreInto("round" + round, null);
 
       Content restored = content("round" + round);
-      assertThat(restored.revision()).as("seed %d", seed).isGreaterThanOrEqualTo(archived);
-      assertThat(restored.keys()).as("seed %d", seed).isEqualTo(states.get(restored.revision()));
+      assertThat(restored.revision()).as("seed %s", seed).isGreaterThanOrEqualTo(archived);
+      assertThat(restored.keys()).as("seed %s", seed).isEqualTo(states.get(restored.revision()));
       disk = random.nextBoolean() ? "round" + round : disk;
     }
     Machine last = startAsSuccessor(disk);
     last.put("last", "1");
     last.tick();
-    assertThat(restored(null)).as("seed %d", seed).isEqualTo(last.content());
+    assertThat(restored(null)).as("seed %s", seed).isEqualTo(last.content());
   }
 
   private void step(Machine machine, Random random) {

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -162,7 +163,7 @@ final class BackupPromises {
   }
 
   void harm(List<String> names) {
-    String newest = "%06d".formatted(readyMillis.lastKey());
+    String newest = String.format(Locale.ROOT, "%06d", readyMillis.lastKey());
     damaged |=
         names.stream().anyMatch(name -> name.startsWith(newest) || name.equals("claims/" + newest));
     unnoticed = damaged;
@@ -172,7 +173,8 @@ final class BackupPromises {
       // have been deleted, the numbers may be reused.
       readyMillis
           .keySet()
-          .removeIf(number -> world.bucket.names("%06d-.*".formatted(number)).isEmpty());
+          .removeIf(number ->
+              world.bucket.names(String.format(Locale.ROOT, "%06d-.*", number)).isEmpty());
     }
   }
 

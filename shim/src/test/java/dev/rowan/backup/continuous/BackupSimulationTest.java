@@ -68,7 +68,7 @@ final class BackupSimulationTest {
         }
       }
     }
-    System.out.printf("%d histories, %d broke a promise%n", count, broken.size());
+    System.out.printf("%s histories, %s broke a promise%n", count, broken.size());
     assertThat(broken).isEmpty();
   }
 

@@ -65,7 +65,7 @@ final class SimulatedBackup {
       backup.run();
     } catch (AssertionError | Exception e) {
       String errors = backup.main == null ? "" : backup.main.errors();
-      throw new AssertionError("history %d: %s %s%n%s".formatted(seed, backup.steps, errors, e), e);
+      throw new AssertionError("history %s: %s %s%n%s".formatted(seed, backup.steps, errors, e), e);
     } finally {
       backup.stopOther();
       backup.stop(true);

@@ -103,7 +103,7 @@ final class SimulatedS3 implements AutoCloseable {
                 entry.name().endsWith("/")
                     ? "<CommonPrefixes><Prefix>%s</Prefix></CommonPrefixes>"
                         .formatted(prefix + entry.name())
-                    : "<Contents><Key>%s</Key><Size>%d</Size></Contents>"
+                    : "<Contents><Key>%s</Key><Size>%s</Size></Contents>"
                         .formatted(prefix + entry.name(), entry.bytes()))
             .collect(Collectors.joining());
     respond(

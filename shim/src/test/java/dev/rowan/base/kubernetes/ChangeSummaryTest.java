@@ -19,11 +19,11 @@ class ChangeSummaryTest {
   private static final String WEB =
       """
       {"apiVersion": "apps/v1", "kind": "Deployment", "spec": {"containers": [{"name": "web", "image": "%s"}]},
-       "metadata": {"name": "web", "generation": %d, "managedFields": [
-        {"manager": "helm", "time": "2026-12-18T03:10:0%dZ", "fieldsV1": {"f:spec": {"f:containers": {
+       "metadata": {"name": "web", "generation": %s, "managedFields": [
+        {"manager": "helm", "time": "2026-12-18T03:10:0%sZ", "fieldsV1": {"f:spec": {"f:containers": {
           "k:{\\"name\\":\\"web\\"}": {"f:image": {}}}}}},
-        {"manager": "controller", "time": "2026-12-18T03:10:0%dZ", "subresource": "status",
-         "fieldsV1": {"f:status": {"f:ready": {}}}}]}, "status": {"ready": %d}}
+        {"manager": "controller", "time": "2026-12-18T03:10:0%sZ", "subresource": "status",
+         "fieldsV1": {"f:status": {"f:ready": {}}}}]}, "status": {"ready": %s}}
       """;
 
   private static Explanation between(ByteString key, String before, String after) {
@@ -69,7 +69,7 @@ class ChangeSummaryTest {
   @Test
   void changeIsNotAttributedToManagerOfSimilarlyNamedField() {
     String scaled =
-        WEB.formatted("1", 1, 1, 5, 0).replace("\"spec\": {", "\"spec\": {\"ready\": %d, ");
+        WEB.formatted("1", 1, 1, 5, 0).replace("\"spec\": {", "\"spec\": {\"ready\": %s, ");
 
     assertThat(between(KEY, scaled.formatted(1), scaled.formatted(0)).getManager()).isEmpty();
   }

@@ -55,7 +55,7 @@ class DecodeBudgetTest {
   }
 
   static Stream<Arguments> valueWithinLimitsIsPrintedAsManifest() {
-    String property = "\"p%d\":{\"type\":\"string\",\"description\":\"What the field is for.\"}";
+    String property = "\"p%s\":{\"type\":\"string\",\"description\":\"What the field is for.\"}";
     Random random = new Random(1);
     return Stream.of(
         argumentSet("deep JSON", widget(nested(318, "{\"last\":1}"))),

@@ -47,7 +47,7 @@ public final class ExpensiveValues {
     StringBuilder yaml =
         new StringBuilder("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: c}\na0: &a0 x\n");
     for (int i = 1; i <= 30; i++) {
-      yaml.append("a%d: &a%d [*a%d, *a%d]\n".formatted(i, i, i - 1, i - 1));
+      yaml.append("a%s: &a%s [*a%s, *a%s]\n".formatted(i, i, i - 1, i - 1));
     }
     return utf8(yaml.toString());
   }

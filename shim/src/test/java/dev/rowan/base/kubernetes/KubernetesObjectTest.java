@@ -135,7 +135,7 @@ class KubernetesObjectTest {
     assertThat(object.kind()).isEmpty();
     assertThat(object.toYaml(true))
         .isEqualTo(
-            "# kube-apiserver has encrypted this object with %s: %d bytes.\n"
+            "# kube-apiserver has encrypted this object with %s: %s bytes.\n"
                 .formatted(provider, value.length()));
   }
 

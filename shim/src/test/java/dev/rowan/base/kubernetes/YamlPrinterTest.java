@@ -108,7 +108,7 @@ class YamlPrinterTest {
 
       String yaml = print(text.toString());
 
-      assertThat(load(yaml)).as("seed %d: %s", seed, yaml).isEqualTo(Map.of("a", text.toString()));
+      assertThat(load(yaml)).as("seed %s: %s", seed, yaml).isEqualTo(Map.of("a", text.toString()));
     }
   }
 

@@ -269,7 +269,7 @@ class StartRefusalsTest {
       var writer = new BoltWriter(file);
       writer.bucket("key");
       BoltBucket members = writer.bucket("members");
-      String json = "{\"name\":\"%s\",\"peerURLs\":[\"http://127.0.0.1:%d\"]}";
+      String json = "{\"name\":\"%s\",\"peerURLs\":[\"http://127.0.0.1:%s\"]}";
       members.put(ByteString.copyFromUtf8("1"), ByteString.copyFromUtf8(json.formatted("b", 2381)));
       members.put(ByteString.copyFromUtf8("f"), ByteString.copyFromUtf8(json.formatted("a", 2380)));
       writer.finish();

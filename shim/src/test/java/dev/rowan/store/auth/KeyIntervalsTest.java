@@ -121,7 +121,7 @@ class KeyIntervalsTest {
         all &= !open && (!wanted.contains(key) || granted.stream().anyMatch(r -> r.contains(key)));
       }
 
-      assertThat(union.covers(wanted)).as("seed %d, round %d", seed, round).isEqualTo(all);
+      assertThat(union.covers(wanted)).as("seed %s, round %s", seed, round).isEqualTo(all);
     }
   }
 

@@ -111,10 +111,10 @@ class HistoryStoreTest {
         long revision = 1 + random.nextLong(newest);
         int rows = 1 + random.nextInt(30);
         assertThat(HistoryModel.read(past, revision, rows))
-            .as("revision %d, seed %d", revision, seed)
+            .as("revision %s, seed %s", revision, seed)
             .isEqualTo(model.at(revision));
         assertThat(HistoryModel.readSince(past, revision, rows))
-            .as("since revision %d, seed %d", revision, seed)
+            .as("since revision %s, seed %s", revision, seed)
             .isEqualTo(model.since(revision));
       } while (!ended.get());
       moving.join();

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -68,7 +69,7 @@ class SearchTest {
    */
   private static String key(int number) {
     String namespace = number % 3_000 == 0 ? "shop" : number % 100 == 1 ? "shopping" : "other";
-    return "/registry/kind%05d/%s/web".formatted(number, namespace);
+    return String.format(Locale.ROOT, "/registry/kind%05d/%s/web", number, namespace);
   }
 
   @AfterAll

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.dialects.RowId;
+import java.util.Locale;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -124,6 +125,6 @@ class KeyIndexScaleTest {
   }
 
   private static byte[] key(int number) {
-    return "%08d".formatted(number).getBytes(UTF_8);
+    return String.format(Locale.ROOT, "%08d", number).getBytes(UTF_8);
   }
 }

@@ -116,7 +116,7 @@ final class FairQueueTest {
       if (random.nextInt(5) < 3) {
         Item item =
             new Item(
-                "/r%d/n%d/".formatted(random.nextInt(3), random.nextInt(3)),
+                "/r%s/n%s/".formatted(random.nextInt(3), random.nextInt(3)),
                 1 << random.nextInt(16));
         model.add(item);
         small.offer(item).forEach(rejected -> assertThat(model.remove(rejected)).isTrue());

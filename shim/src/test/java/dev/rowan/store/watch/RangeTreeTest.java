@@ -9,6 +9,7 @@ import dev.rowan.harness.Seed;
 import dev.rowan.harness.Suite;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -75,7 +76,8 @@ class RangeTreeTest {
   void treeStaysBalancedWhenRangesAreAddedInOrder() {
     int ranges = 100_000;
     for (int i = 0; i < ranges; i++) {
-      KeyRange range = range(String.format("%06d", i), String.format("%06d", i + 1));
+      KeyRange range =
+          range(String.format(Locale.ROOT, "%06d", i), String.format(Locale.ROOT, "%06d", i + 1));
       tree.add(range, range);
     }
 

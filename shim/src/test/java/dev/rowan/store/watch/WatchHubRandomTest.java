@@ -67,7 +67,7 @@ class WatchHubRandomTest {
         List<String> expected = expected(watch);
         watch.client.requestResponses(WatchClient.ALL);
         assertThat(watch.client.takeEvents(expected.size()))
-            .as("%s from %d", watch.request, watch.startRevision)
+            .as("%s from %s", watch.request, watch.startRevision)
             .isEqualTo(expected);
       }
       assertThat(watches).allMatch(watch -> watch.client.idle());

@@ -148,7 +148,7 @@ class WatchHubTest {
     for (int revision = 4; revision <= 30; revision++) {
       Event event = client.take().getEvents(0);
       assertThat(event.getKv().getModRevision()).isEqualTo(revision);
-      assertThat(event.hasPrevKv()).as("revision %d", revision).isEqualTo(revision != 11);
+      assertThat(event.hasPrevKv()).as("revision %s", revision).isEqualTo(revision != 11);
     }
   }
 
