@@ -81,6 +81,9 @@ launch() {
       export LC_ALL
       ;;
   esac
+  # Java reports some system errors, such as a refused connection or an exceeded disk quota, only by the C library's
+  # message, so Rowan can recognise them only in English. For messages, this variable overrides even LC_ALL.
+  export LANGUAGE=C
   # If this script is renamed or linked to "kine", it acts as a drop-in replacement for kine. Without kine's flags and
   # default database, Rowan would create an empty store next to kine's.
   if [ "${0##*/}" = kine ]; then set -- kine "$@"; fi

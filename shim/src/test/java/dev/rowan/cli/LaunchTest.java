@@ -1,6 +1,7 @@
 package dev.rowan.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import dev.rowan.harness.Exec;
 import java.io.IOException;
@@ -68,6 +69,22 @@ final class LaunchTest {
     launch.environment().put(variable, locale);
 
     assertThat(Exec.output(launch)).isEqualTo("UTF-8\n");
+  }
+
+  @Test
+  void launcherDisablesTranslationOfSystemErrors(@TempDir Path directory) throws IOException {
+    String java = script(directory.resolve("java"), "cat /missing 2>&1 || true").toString();
+    var direct = new ProcessBuilder(java);
+    var launch =
+        new ProcessBuilder(
+            "sh", "-euc", ". src/main/launcher/launch.sh && launch $0 o j n s c", java);
+    for (ProcessBuilder each : List.of(direct, launch)) {
+      each.environment().put("LC_ALL", "C.UTF-8");
+      each.environment().put("LANGUAGE", "de");
+    }
+    assumeThat(Exec.output(direct)).as("the C library's German messages").contains("Datei");
+
+    assertThat(Exec.output(launch)).contains("No such file or directory");
   }
 
   @ParameterizedTest

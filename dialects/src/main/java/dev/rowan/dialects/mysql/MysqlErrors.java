@@ -22,9 +22,11 @@ final class MysqlErrors implements ServerErrors {
   private static final String WRITE_SET_TOO_LARGE = "Maximum writeset size exceeded";
   private static final String WRITE_SET_ROWS_EXCEEDED = "wsrep_max_ws_rows exceeded";
 
-  /** Matches the file system error ENOSPC as it appears in the servers' messages. */
-  private static final Pattern NO_SPACE =
-      Pattern.compile("(?i)(errno|errcode|error):? *28(?![0-9])");
+  /**
+   * Matches the number of the file system error ENOSPC as a separate word. The words around it
+   * depend on the server's lc_messages.
+   */
+  private static final Pattern NO_SPACE = Pattern.compile("[ :：]28\\b");
 
   private static final String READ_ONLY =
       "the server does not accept writes; it is a replica, or has read_only set";

@@ -59,11 +59,32 @@ final class MysqlErrorsTest {
         .isInstanceOf(LogException.Full.class);
   }
 
-  @Test
-  void fileSystemOutOfSpaceErrorIsReportedAsFull() {
-    SQLException e = new SQLException("Got error 28 \"No space left on device\"", "HY000", 1030);
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "Got error 28 \"No space left on device\"",
+        "Error writing file './binlog.000001' (errno: 28 - No space left on device)",
+        "Fehler 28 - 'No space left on device' (Speicher-Engine)",
+        "28 - 'No space left on device' hibajelzes a tablakezelotol",
+        "ストレージエンジンがエラー 28 - 'No space left on device' を返しました。"
+      })
+  void fileSystemOutOfSpaceErrorIsReportedAsFullInAnyLanguage(String message) {
+    SQLException e = new SQLException("(conn=7) " + message, "HY000", 1030);
 
     assertThat(ERRORS.translateAppend(e, "appending")).isInstanceOf(LogException.Full.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "(conn=28) Got error 5 - 'Input/output error' from storage engine",
+        "Got error 128 - 'Key has been revoked' from storage engine",
+        "Error writing file '/data/28/binlog.28' (errno: 5 - Input/output error)",
+        "Error writing file '/tmp/MLfd=28' (errno: 5 - Input/output error)"
+      })
+  void otherFileSystemErrorIsReportedAsUnavailable(String message) {
+    assertThat(ERRORS.translateAppend(new SQLException(message, "HY000", 1030), "appending"))
+        .isInstanceOf(LogException.Unavailable.class);
   }
 
   @ParameterizedTest
