@@ -13,8 +13,12 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Timestamp;
-import java.time.LocalDateTime;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.Calendar;
+import java.util.GregorianCalendar;
 import java.util.List;
+import java.util.TimeZone;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +35,7 @@ public record Candidate(
     Primary primary,
     long clusterId,
     @Nullable Epoch epoch,
-    @Nullable LocalDateTime heartbeat,
+    @Nullable Instant heartbeat,
     boolean numbered) {
   /** How two servers relate to each other. */
   enum Order {
@@ -51,7 +55,7 @@ public record Candidate(
       Connection connection, Sql sql, ServerErrors errors, Primary primary, boolean numbered)
       throws SQLException {
     try {
-      LocalDateTime heartbeat = newestHeartbeat(connection, sql);
+      Instant heartbeat = newestHeartbeat(connection, sql);
       Epoch epoch = Epoch.findIn(StoreSummary.meta(connection, sql, List.of(RewindableLog.BUCKET)));
       return new Candidate(primary, clusterId(connection, sql), epoch, heartbeat, numbered);
     } catch (SQLException e) {
@@ -74,12 +78,13 @@ public record Candidate(
     return known != 0 && clusterId != 0 && clusterId != known;
   }
 
-  static @Nullable LocalDateTime newestHeartbeat(Connection connection, Sql sql)
-      throws SQLException {
+  static @Nullable Instant newestHeartbeat(Connection connection, Sql sql) throws SQLException {
     try (PreparedStatement select = sql.prepare(connection, RenderedStatement.NEWEST_HEARTBEAT);
         ResultSet result = select.executeQuery()) {
-      Timestamp heartbeat = result.next() ? result.getTimestamp(1) : null;
-      return heartbeat == null ? null : heartbeat.toLocalDateTime();
+      // MySQL's column has no time zone, and the driver would assume the JVM's.
+      Calendar utc = new GregorianCalendar(TimeZone.getTimeZone(ZoneOffset.UTC));
+      Timestamp heartbeat = result.next() ? result.getTimestamp(1, utc) : null;
+      return heartbeat == null ? null : heartbeat.toInstant();
     }
   }
 

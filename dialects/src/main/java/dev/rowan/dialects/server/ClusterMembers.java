@@ -9,7 +9,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.time.LocalDateTime;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -52,7 +52,7 @@ public final class ClusterMembers<S> {
    * The latest commits of a server. The heartbeat is included because an idle store commits nothing
    * else.
    */
-  private record LatestCommits(long position, long token, @Nullable LocalDateTime heartbeat) {}
+  private record LatestCommits(long position, long token, @Nullable Instant heartbeat) {}
 
   public ClusterMembers(Sql sql, ServerErrors errors) {
     this.sql = sql;
@@ -102,7 +102,7 @@ public final class ClusterMembers<S> {
     return true;
   }
 
-  private static boolean isOlder(@Nullable LocalDateTime own, @Nullable LocalDateTime other) {
+  private static boolean isOlder(@Nullable Instant own, @Nullable Instant other) {
     return own != null && other != null && own.isBefore(other);
   }
 

@@ -34,7 +34,7 @@ final class MysqlClusterMembersTest {
   private static void append(String database, long position, long token) throws SQLException {
     Server.execute(
         database,
-        "INSERT INTO head (position, revision, compact_revision, token) VALUES (%d, 1, -1, %d)"
+        "INSERT INTO head (position, revision, compact_revision, token) VALUES (%s, 1, -1, %s)"
             .formatted(position, token));
   }
 
@@ -81,14 +81,28 @@ final class MysqlClusterMembersTest {
     assertThat(behind()).containsExactlyInAnyOrder(one, other);
   }
 
+  private static void announce(String database) throws LogException {
+    try (SharedLog log = Server.open(database)) {
+      var _ = log.announce(new InstanceRow(1, 1, "a", List.of()));
+    }
+  }
+
   @Test
   void memberMissingLatestHeartbeatOfIdleStoreIsBehind() throws LogException, SQLException {
-    for (String database : List.of(other, one)) {
-      try (SharedLog log = Server.open(database)) {
-        var _ = log.announce(new InstanceRow(1, 1, "a", List.of()));
-      }
-    }
+    announce(other);
+    announce(one);
     Server.execute(other, "UPDATE instance SET seen = seen - INTERVAL 5 SECOND");
+
+    assertThat(behind()).containsExactly(other);
+  }
+
+  /** The heartbeats are in UTC. In the tests' time zone, 02:30 doesn't exist on that day. */
+  @Test
+  void heartbeatsKeepTheirOrderWhenDaylightSavingTimeStarts() throws LogException, SQLException {
+    announce(other);
+    announce(one);
+    Server.execute(other, "UPDATE instance SET seen = '2026-03-29 02:30:00'");
+    Server.execute(one, "UPDATE instance SET seen = '2026-03-29 03:10:00'");
 
     assertThat(behind()).containsExactly(other);
   }

@@ -6,12 +6,12 @@ import dev.rowan.dialects.failover.Epoch;
 import dev.rowan.dialects.failover.Primary;
 import dev.rowan.dialects.failover.Timeline;
 import dev.rowan.dialects.server.Candidate.Order;
-import java.time.LocalDateTime;
+import java.time.Instant;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class CandidateTest {
-  private static final LocalDateTime NOON = LocalDateTime.of(2026, 1, 1, 12, 0);
+  private static final Instant NOON = Instant.parse("2026-01-01T12:00:00Z");
 
   /**
    * Parses the description of a server.
