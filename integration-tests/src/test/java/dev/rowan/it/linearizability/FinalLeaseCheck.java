@@ -43,7 +43,7 @@ final class FinalLeaseCheck {
           LeaseTimeToLiveResponse response = client.lease().leaseTimeToLive(request);
           if (!attached.equals(new HashSet<>(response.getKeysList()))) {
             findings.add(
-                "%s reports lease %d as {%s}; expected keys %s"
+                "%s reports lease %s as {%s}; expected keys %s"
                     .formatted(instance, id, Operation.text(response), attached));
           }
         }

@@ -198,7 +198,7 @@ final class LeaseHolder implements AutoCloseable {
     long early = endNanos - System.nanoTime();
     if (early > 0) {
       findings.add(
-          "%s expired %d ms early: %s"
+          "%s expired %s ms early: %s"
               .formatted(lease, TimeUnit.NANOSECONDS.toMillis(early), what));
     }
   }

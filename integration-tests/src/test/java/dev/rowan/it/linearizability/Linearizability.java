@@ -110,7 +110,7 @@ final class Linearizability {
     long revision = Responses.revision(response);
     if (!log.has(revision)) {
       findings.add(
-          "the log ends at %d, before this response's revision: %s"
+          "the log ends at %s, before this response's revision: %s"
               .formatted(log.last(), operation));
       return;
     }
@@ -123,7 +123,7 @@ final class Linearizability {
               .formatted(Operation.text(expected.response()), operation));
     } else if (!expected.events().equals(wrote ? log.events(revision) : List.of())) {
       findings.add(
-          "wrong events in the log: revision %d has %s; expected %s: %s"
+          "wrong events in the log: revision %s has %s; expected %s: %s"
               .formatted(revision, log.events(revision), expected.events(), operation));
     }
   }

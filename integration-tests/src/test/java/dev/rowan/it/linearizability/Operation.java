@@ -43,7 +43,7 @@ record Operation(
           case Rejected(Status.Code code, String text) -> code + " " + text;
           case Unknown(String status) -> "unknown, " + status;
         };
-    return "#%d %s{%s} at %s from %d to %s: %s"
+    return "#%s %s{%s} at %s from %s to %s: %s"
         .formatted(
             id,
             request.getDescriptorForType().getName(),

@@ -58,7 +58,7 @@ final class RealTime {
       }
       if (furthest != null && placed.position() < furthest.position()) {
         findings.add(
-            "real-time order violated: at revision %d, but started after revision %d had been seen by %s: %s"
+            "real-time order violated: at revision %s, but started after revision %s had been seen by %s: %s"
                 .formatted(
                     placed.revision(),
                     Objects.requireNonNull(furthest).position() / 2,

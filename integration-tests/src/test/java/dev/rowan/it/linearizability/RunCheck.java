@@ -83,8 +83,8 @@ final class RunCheck {
             .filter(arrival -> arrival.response().getFragment())
             .count();
     System.out.printf(
-        "%d operations (%d succeeded, %d unknown), %d revisions, %d watch streams, %d events,"
-            + " %d fragments%n",
+        "%s operations (%s succeeded, %s unknown), %s revisions, %s watch streams, %s events,"
+            + " %s fragments%n",
         operations.size(), succeeded, unknown, log.last(), records.size(), events, fragments);
   }
 }

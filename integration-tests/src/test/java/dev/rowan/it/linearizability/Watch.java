@@ -146,7 +146,7 @@ final class Watch implements Runnable {
       stopped = complete >= last;
       if (!stopped && System.nanoTime() - deadlineNanos > 0) {
         findings.add(
-            "%s reached only revision %d; expected %d: %s"
+            "%s reached only revision %s; expected %s: %s"
                 .formatted(name, complete, last, records.getLast()));
         stopped = true;
       }
