@@ -259,20 +259,20 @@ public final class EventCopier implements AutoCloseable {
    * reads are forwarded to the source. Nothing is recorded if the mirror already has that revision,
    * or another instance copies it in the meantime.
    */
-  private void requestRecopy(long compactRevision, String cause) throws InterruptedException {
+  private void requestRecopy(long requiredRevision, String cause) throws InterruptedException {
     close();
     for (long seen = 0;
-        copy.store.isShared() && copy.revision() < compactRevision && seen < copy.revision(); ) {
+        copy.store.isShared() && copy.revision() < requiredRevision && seen < copy.revision(); ) {
       seen = copy.revision();
       TimeUnit.NANOSECONDS.sleep(timing.poll().toNanos());
     }
     Ownership now = BlockingCalls.await(copy.currentOwnership());
     if (now.getTakeovers() == takeovers
-        && copy.revision() < compactRevision
-        && now.getOvertakenAt() < compactRevision
-        && copy.bypass(now, next -> next.setOvertakenAt(compactRevision))) {
+        && copy.revision() < requiredRevision
+        && now.getOvertakenAt() < requiredRevision
+        && copy.bypass(now, next -> next.setOvertakenAt(requiredRevision))) {
       log.atWarn()
-          .addKeyValue("compactRevision", compactRevision)
+          .addKeyValue("requiredRevision", requiredRevision)
           .addKeyValue("revision", copy.revision())
           .log(cause + ", so reads are forwarded to the source until it has been copied again");
     }
