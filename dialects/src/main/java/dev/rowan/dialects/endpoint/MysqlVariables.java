@@ -38,6 +38,7 @@ final class MysqlVariables {
               "autocommit|completion_type|(transaction|tx)_isolation|max_join_size|max_sort_length",
               "(unique|foreign_key|check_constraint)_checks",
               "(innodb_)?lock_wait_timeout|(wait|net_read|net_write)_timeout",
+              "idle_(readonly_|write_)?transaction_timeout",
               "information_schema_stats_expiry|innodb_(strict_mode|flush_log_at_trx_commit)",
               "character_set_\\w+|collation_\\w+|\\w*storage_engine",
               "binlog_format|sync_binlog|skip_replication|wsrep_(on|sync_wait|dirty_reads)",

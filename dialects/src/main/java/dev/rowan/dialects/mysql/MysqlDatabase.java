@@ -41,10 +41,8 @@ public final class MysqlDatabase extends ServerDatabase {
           + " SESSION sql_safe_updates = 0, SESSION sql_auto_is_null = 0,"
           + " SESSION completion_type = 'NO_CHAIN', SESSION autocommit = 1,"
           + " SESSION unique_checks = 1, SESSION max_sort_length = 1024,"
-          + " SESSION innodb_lock_wait_timeout = 4, SESSION lock_wait_timeout = 4,"
-          + (" SESSION wait_timeout = " + IDLE_TIMEOUT.toSeconds())
-          + (", SESSION net_read_timeout = " + IDLE_TIMEOUT.toSeconds())
-          + (", SESSION net_write_timeout = " + IDLE_TIMEOUT.toSeconds())
+          + " SESSION innodb_lock_wait_timeout = 4, SESSION lock_wait_timeout = 4, "
+          + idleTimeoutAssignments(IDLE_TIMEOUT)
           // Without this setting, MySQL returns table sizes that are up to a day old. It is in a
           // versioned comment so that only MySQL runs it.
           + " /*!80003 , SESSION information_schema_stats_expiry = 0 */";
@@ -243,16 +241,23 @@ public final class MysqlDatabase extends ServerDatabase {
    * server closes the session.
    */
   static void setIdleTimeout(Connection connection, Duration silence) throws SQLException {
-    long seconds = silence.toSeconds();
     try (Statement statement = connection.createStatement()) {
-      statement.execute(
-          "SET SESSION wait_timeout = "
-              + seconds
-              + ", SESSION net_read_timeout = "
-              + seconds
-              + ", SESSION net_write_timeout = "
-              + seconds);
+      statement.execute("SET " + idleTimeoutAssignments(silence));
     }
+  }
+
+  /**
+   * Returns the assignments that set the idle timeout. They disable MariaDB's timeouts for idle
+   * transactions, which replace {@code wait_timeout} in a transaction even if they are longer.
+   */
+  private static String idleTimeoutAssignments(Duration silence) {
+    long seconds = silence.toSeconds();
+    return ("SESSION wait_timeout = " + seconds)
+        + (", SESSION net_read_timeout = " + seconds)
+        + (", SESSION net_write_timeout = " + seconds)
+        + " /*M!100601 , SESSION idle_transaction_timeout = 0,"
+        + " SESSION idle_readonly_transaction_timeout = 0,"
+        + " SESSION idle_write_transaction_timeout = 0 */";
   }
 
   /** Aborts a connection, even if it is in use. Any thread may call this. */

@@ -91,6 +91,14 @@ final class MysqlEndpointTest {
     assertThat(endpoint.warnings()).hasSize(4);
   }
 
+  @Test
+  void idleTransactionTimeoutIsIgnoredWithWarning() {
+    assertThat(overTcp("idle_transaction_timeout=600").warnings())
+        .singleElement()
+        .asString()
+        .contains("idle_transaction_timeout has no effect");
+  }
+
   @ParameterizedTest
   @CsvSource({
     "time_zoon=1, time_zoon",

@@ -34,6 +34,7 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -255,6 +256,30 @@ final class MysqlLogTest extends ServerLogContract {
 
       log.append(batches.next(batches.put("a", "2")));
       assertThat(other.head()).isEqualTo(batches.head());
+    }
+  }
+
+  /** In a transaction, MariaDB applies these timeouts instead of {@code wait_timeout}. */
+  @ParameterizedTest
+  @CsvSource({
+    "idle_transaction_timeout, 1",
+    "idle_transaction_timeout, 600",
+    "idle_readonly_transaction_timeout, 600"
+  })
+  void stalledInstanceLosesWriteLockRegardlessOfServerTimeout(String variable, int seconds)
+      throws Exception {
+    Assumptions.assumeTrue(Server.isOwnMariaDb(), "the setting is the whole server's");
+    long before = Server.number("SELECT @@GLOBAL." + variable);
+    Server.execute("", "SET GLOBAL " + variable + " = " + seconds);
+    try (SharedLog stalled = open()) {
+      assertThat(stalled.acquireWriteLockForRetry(batches.head(), 100)).isNotNull();
+
+      log.append(batches.next(batches.put("a", "1")));
+
+      stalled.append(batches.next(batches.put("a", "2")));
+      assertThat(log.head()).isEqualTo(batches.head());
+    } finally {
+      Server.execute("", "SET GLOBAL " + variable + " = " + before);
     }
   }
 

@@ -58,6 +58,9 @@ public final class MariaDbServer implements DatabaseServer {
     command.add("--extra-port=" + adminPort);
     command.add("--max-connections=" + CONNECTIONS);
     command.add("--socket=" + directory.resolve("socket"));
+    // Unless Rowan disables them, these replace the timeout that releases a stalled client's locks.
+    command.add("--idle-transaction-timeout=3600");
+    command.add("--idle-write-transaction-timeout=3600");
     command.addAll(certificate());
     command.addAll(List.of(flags));
     this.process =
