@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rowan.dialects.LogException;
+import dev.rowan.harness.Exec;
 import dev.rowan.harness.Ports;
 import java.io.IOException;
 import java.io.InputStream;
@@ -57,6 +58,37 @@ final class EmbeddedRowanTest {
         .filteredOn(thread -> !thread.getClass().getSimpleName().equals("InnocuousThread"))
         .extracting(Thread::getName)
         .allMatch(name -> name.matches("(ForkJoinPool|VirtualThread|Keep-Alive|timer\\d).*"));
+  }
+
+  /** The driver reports the first failure in a JVM differently from the later ones. */
+  @Test
+  void startWithoutSqliteLibraryNamesTheRemedy() {
+    Exec starts =
+        Exec.run(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-Dorg.sqlite.tmpdir=" + directory.resolve("missing"),
+            "-cp",
+            System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
+            TwoStarts.class.getName(),
+            data(),
+            ANY_PORT);
+
+    assertThat(starts.output().lines().filter(line -> line.startsWith("failed: ")))
+        .hasSize(2)
+        .allMatch(line -> line.contains("noexec") && line.contains("-Dorg.sqlite.tmpdir"));
+  }
+
+  /** Starts a server twice with the given flags, and prints the failures. */
+  static final class TwoStarts {
+    public static void main(String[] flags) {
+      for (int i = 0; i < 2; i++) {
+        try {
+          EmbeddedRowan.start(flags).close();
+        } catch (IllegalStateException e) {
+          System.out.println("failed: " + e.getMessage());
+        }
+      }
+    }
   }
 
   @Test

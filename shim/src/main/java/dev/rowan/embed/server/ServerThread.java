@@ -1,5 +1,6 @@
 package dev.rowan.embed.server;
 
+import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.server.Server;
@@ -46,6 +47,10 @@ public final class ServerThread implements Supplier<List<URI>>, AutoCloseable {
   private static final Pattern OF_JVM =
       Pattern.compile("ForkJoinPool.*|timer\\d+|PostgreSQL-JDBC-.*|mariadb-.*");
 
+  /** The SQLite driver's errors for the first and for later connections without its library. */
+  private static final Pattern NO_SQLITE_LIBRARY =
+      Pattern.compile("org\\.sqlite\\.NativeLibraryNotFound|UnsatisfiedLinkError.*org\\.sqlite");
+
   private final ThreadGroup threads = new ThreadGroup("rowan");
   private final CompletableFuture<List<URI>> serving = new CompletableFuture<>();
   private final CompletableFuture<Void> stop = new CompletableFuture<>();
@@ -68,12 +73,24 @@ public final class ServerThread implements Supplier<List<URI>>, AutoCloseable {
     } catch (ExecutionException e) {
       rowan.stopAndWait();
       Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
-      throw new IllegalStateException(cause.getMessage(), cause);
+      throw new IllegalStateException(explain(cause), cause);
     } catch (InterruptedException e) {
       rowan.stopAndWait();
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while Rowan was starting", e);
     }
+  }
+
+  /**
+   * Returns the reason for a failed startup. Only an embedded server unpacks SQLite's library, and
+   * the driver's errors don't say why it may have failed to load.
+   */
+  private static @Nullable String explain(Throwable failure) {
+    return Throwables.getCausalChain(failure).stream()
+            .anyMatch(cause -> NO_SQLITE_LIBRARY.matcher(cause.toString()).find())
+        ? "cannot load SQLite's native library. If the temporary directory is mounted with noexec"
+            + " or is not writable, select another one with -Dorg.sqlite.tmpdir"
+        : failure.getMessage();
   }
 
   private static ServerConfig parse(String... arguments) {
