@@ -8,7 +8,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 
 /** Tests the log on a Galera cluster, which aborts transactions that conflict across members. */
-@Suite.Databases
+@Suite.Failover
 final class GaleraTest extends MultiPrimaryContract {
   @AutoClose private static GaleraCluster cluster;
 

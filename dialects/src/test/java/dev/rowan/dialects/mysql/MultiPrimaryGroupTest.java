@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests the log on Group Replication in multi-primary mode. */
-@Suite.Databases
+@Suite.Failover
 final class MultiPrimaryGroupTest extends MultiPrimaryContract {
   @AutoClose private static MysqlGroup cluster;
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Uses two databases on one server to simulate two servers that report the same cluster ID. */
-@Suite.Databases
+@Suite.Failover
 final class MysqlClusterMembersTest {
   private final String one = Server.newDatabase();
   private final String other = Server.newDatabase();

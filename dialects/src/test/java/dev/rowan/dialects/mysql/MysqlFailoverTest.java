@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Tests failover with a primary and a replica that swap roles. */
-@Suite.Databases
+@Suite.Failover
 final class MysqlFailoverTest {
   /**
    * The maximum recovery time. Kubernetes controllers lose their leader election leases after an

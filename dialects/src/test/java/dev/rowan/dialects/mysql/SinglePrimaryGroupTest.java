@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
  * Tests the log on a Group Replication primary that has lost contact with the other members, which
  * may have elected a new primary.
  */
-@Suite.Databases
+@Suite.Failover
 final class SinglePrimaryGroupTest {
   @AutoClose private final MysqlGroup group = MysqlGroup.singlePrimary();
   private final MysqlServer primary = group.members().getFirst();

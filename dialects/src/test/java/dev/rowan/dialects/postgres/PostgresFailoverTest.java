@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tests that writes resume after a failover as soon as a server accepts them. */
 @Timeout(120)
-@Suite.Databases
+@Suite.Failover
 final class PostgresFailoverTest {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresFailoverTest.class);
 

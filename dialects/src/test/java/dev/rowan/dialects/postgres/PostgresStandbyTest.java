@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
  * databases that enable synchronous_commit, which is off by default on the test server.
  */
 @Timeout(120)
-@Suite.Databases
+@Suite.Failover
 final class PostgresStandbyTest {
   private static final String STANDBY = "wait_event = 'SyncRep'";
   private static final String LOCK = "wait_event_type = 'Lock'";

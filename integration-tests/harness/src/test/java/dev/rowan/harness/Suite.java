@@ -36,15 +36,19 @@ public final class Suite {
   @Tag("quorum")
   public @interface Quorum {}
 
-  /**
-   * Tests of database faults, failovers and proxies, and of several instances that share a
-   * database.
-   */
+  /** Tests of database faults and proxies, and of several instances that share a database. */
   @Inherited
   @Retention(RUNTIME)
   @Tag("long")
   @Tag("databases")
   public @interface Databases {}
+
+  /** Tests of replicated databases and their failovers. */
+  @Inherited
+  @Retention(RUNTIME)
+  @Tag("long")
+  @Tag("failover")
+  public @interface Failover {}
 
   /** Tests of archives, snapshots, restores and imports. */
   @Inherited

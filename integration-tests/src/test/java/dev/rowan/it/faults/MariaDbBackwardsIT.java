@@ -5,7 +5,7 @@ import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.Suite;
 
 /** Tests restoring MariaDB to an earlier state while Rowan is running. */
-@Suite.Databases
+@Suite.Failover
 final class MariaDbBackwardsIT extends BackwardsContract {
   @Override
   DatabaseServer startDatabase() {

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-@Suite.Databases
+@Suite.Failover
 final class MariaDbFailoverIT extends FailoverContract {
   @Override
   ReplicatedDatabase startDatabase() {

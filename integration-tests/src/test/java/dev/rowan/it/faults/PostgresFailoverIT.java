@@ -24,7 +24,7 @@ import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-@Suite.Databases
+@Suite.Failover
 final class PostgresFailoverIT extends FailoverContract {
   @Override
   ReplicatedDatabase startDatabase() {
