@@ -17,6 +17,7 @@ public interface RevisionLog extends CommitLog, LogScans, LogMaintenance, AutoCl
    */
   void interrupt();
 
+  /** Closes the log. Doesn't wait for a database server that hangs. */
   @Override
   void close();
 }

@@ -3,8 +3,10 @@ package dev.rowan.dialects.mysql;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.server.ServerConnections;
+import dev.rowan.dialects.server.SocketGroups;
 import java.sql.Connection;
-import java.util.Set;
+import java.sql.SQLException;
+import org.mariadb.jdbc.Configuration;
 
 /** The pooled connections to MySQL or MariaDB. Thread safe. */
 final class MysqlConnections extends ServerConnections {
@@ -25,8 +27,17 @@ final class MysqlConnections extends ServerConnections {
     return failure instanceof LogException.Full && MysqlAppend.resetAfterBatch(connection);
   }
 
+  /** {@inheritDoc} The driver opens another connection to send a KILL statement. */
   @Override
-  protected void abort(Set<Connection> calls) {
-    calls.forEach(MysqlDatabase::abortConnection);
+  protected void cancel(Connection connection) throws SQLException {
+    connection.abort(Runnable::run);
+  }
+
+  /** {@inheritDoc} The driver's own methods wait until the running call has returned. */
+  @Override
+  protected void disconnect(Connection connection) throws SQLException {
+    Configuration config =
+        connection.unwrap(org.mariadb.jdbc.Connection.class).getContext().getConf();
+    SocketGroups.closeAll(config.nonMappedOptions().getProperty(SocketGroups.PROPERTY));
   }
 }

@@ -1,9 +1,9 @@
 package dev.rowan.dialects.mysql;
 
-import dev.rowan.dialects.server.AddressedSocket;
 import dev.rowan.dialects.server.Hosts;
 import dev.rowan.dialects.server.PasswordFile;
 import dev.rowan.dialects.server.ServerDataSource;
+import dev.rowan.dialects.server.SocketGroups;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -13,6 +13,7 @@ import java.sql.SQLException;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.Set;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.mariadb.jdbc.Configuration;
 import org.mariadb.jdbc.Driver;
@@ -115,6 +116,7 @@ final class MysqlDataSource extends ServerDataSource {
     if (password != null) {
       all.put("password", password);
     }
+    all.put(SocketGroups.PROPERTY, SocketGroups.subgroup(address.socketGroup(), UUID.randomUUID()));
     boolean socket = host.startsWith("/");
     if (socket) {
       all.put("socketFactory", MysqlSockets.class.getName());
@@ -125,7 +127,6 @@ final class MysqlDataSource extends ServerDataSource {
     } else if (address.ip() != null && !all.containsKey("socketFactory")) {
       all.put("socketFactory", MysqlSockets.class.getName());
       all.put(MysqlSockets.TARGET, address.ip().getHostAddress());
-      all.put(AddressedSocket.GROUP, address.socketGroup());
     }
     String name = URLEncoder.encode(database, StandardCharsets.UTF_8).replace("+", "%20");
     String url = "jdbc:mariadb://" + (socket ? "localhost" : host) + "/" + name;

@@ -17,13 +17,9 @@ import java.util.Map;
 import java.util.Properties;
 import javax.sql.DataSource;
 import org.flywaydb.core.api.FlywayException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** A database on a MySQL or MariaDB server. */
 public final class MysqlDatabase extends ServerDatabase {
-  private static final Logger LOG = LoggerFactory.getLogger(MysqlDatabase.class);
-
   /** The directory that contains the migrations. */
   private static final String DIRECTORY = "mysql";
 
@@ -258,15 +254,5 @@ public final class MysqlDatabase extends ServerDatabase {
         + " /*M!100601 , SESSION idle_transaction_timeout = 0,"
         + " SESSION idle_readonly_transaction_timeout = 0,"
         + " SESSION idle_write_transaction_timeout = 0 */";
-  }
-
-  /** Aborts a connection, even if it is in use. Any thread may call this. */
-  static void abortConnection(Connection connection) {
-    try {
-      // The driver makes the server kill the running statement.
-      connection.abort(Runnable::run);
-    } catch (SQLException e) {
-      LOG.debug("aborting a connection failed", e);
-    }
   }
 }

@@ -1,6 +1,7 @@
 package dev.rowan.dialects.mysql;
 
 import dev.rowan.dialects.server.AddressedSocket;
+import dev.rowan.dialects.server.SocketGroups;
 import dev.rowan.dialects.server.UnixSocket;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -22,14 +23,14 @@ public final class MysqlSockets extends ConfigurableSocketFactory {
   @Override
   public void setConfiguration(Configuration config, String host) {
     target = config.nonMappedOptions().getProperty(TARGET, "");
-    group = config.nonMappedOptions().getProperty(AddressedSocket.GROUP, "");
+    group = config.nonMappedOptions().getProperty(SocketGroups.PROPERTY, "");
   }
 
   /** Creates an unconnected socket. This is the only overload that the driver calls. */
   @Override
   public Socket createSocket() throws IOException {
     return target.startsWith("/")
-        ? new UnixSocket(target, null)
+        ? new UnixSocket(target, null, group)
         : new AddressedSocket(target, group);
   }
 

@@ -74,7 +74,7 @@ final class PostgresDataSource extends ServerDataSource {
   public Connection getConnection() throws SQLException {
     Hosts.Session session = hosts.connect(this::connect);
     if (!session.acceptsWrites() && !use.standby()) {
-      PostgresDatabase.abortConnection(session.connection(), false);
+      PostgresDatabase.abortConnection(session.connection());
       throw new SQLException("the server does not accept writes", PostgresErrors.READ_ONLY);
     }
     return session.connection();
@@ -92,7 +92,7 @@ final class PostgresDataSource extends ServerDataSource {
       }
       return new Hosts.Session(connection, takesWrites);
     } catch (SQLException e) {
-      PostgresDatabase.abortConnection(connection, false);
+      PostgresDatabase.abortConnection(connection);
       throw e;
     }
   }

@@ -477,21 +477,8 @@ public final class PostgresDatabase extends ServerDatabase {
     return Integer.toString(Math.max(LOGIN_SECONDS, Integer.parseInt(connect)));
   }
 
-  /**
-   * Closes a connection even if it is in use. May be called from any thread.
-   *
-   * @param cancel whether to cancel the running statement on the server, which takes at most one
-   *     second. Without cancellation, a busy server notices the closed connection only when it
-   *     sends the result
-   */
-  static void abortConnection(Connection connection, boolean cancel) {
-    try {
-      if (cancel) {
-        connection.unwrap(PGConnection.class).cancelQuery();
-      }
-    } catch (SQLException e) {
-      LOG.debug("could not cancel a statement on the server", e);
-    }
+  /** Closes a connection even if it is in use. May be called from any thread. */
+  static void abortConnection(Connection connection) {
     try {
       connection.abort(Runnable::run);
     } catch (SQLException e) {

@@ -226,7 +226,7 @@ final class PostgresListener implements AutoCloseable {
 
   private static void close(@Nullable Connection connection) {
     if (connection != null) {
-      PostgresDatabase.abortConnection(connection, false);
+      PostgresDatabase.abortConnection(connection);
     }
   }
 

@@ -1,8 +1,8 @@
 package dev.rowan.dialects.postgres;
 
-import dev.rowan.dialects.server.AddressedSocket;
 import dev.rowan.dialects.server.Hosts;
 import dev.rowan.dialects.server.PasswordFile;
+import dev.rowan.dialects.server.SocketGroups;
 import dev.rowan.dialects.server.UnixSocket;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -99,7 +99,7 @@ final class PostgresLogin {
     if (target != null && !properties.containsKey(PGProperty.SOCKET_FACTORY.getName())) {
       PGProperty.SOCKET_FACTORY.set(all, PostgresSockets.class.getName());
       PGProperty.SOCKET_FACTORY_ARG.set(all, target);
-      all.put(AddressedSocket.GROUP, address.socketGroup());
+      all.put(SocketGroups.PROPERTY, address.socketGroup());
     }
     if (host.isSocket()) {
       // PostgreSQL doesn't support encryption on Unix sockets.

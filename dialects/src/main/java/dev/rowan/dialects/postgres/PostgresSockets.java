@@ -1,6 +1,7 @@
 package dev.rowan.dialects.postgres;
 
 import dev.rowan.dialects.server.AddressedSocket;
+import dev.rowan.dialects.server.SocketGroups;
 import dev.rowan.dialects.server.UnixSocket;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -40,7 +41,7 @@ public final class PostgresSockets extends SocketFactory {
    */
   public PostgresSockets(Properties info) {
     this.target = Objects.requireNonNull(PGProperty.SOCKET_FACTORY_ARG.getOrDefault(info));
-    this.group = info.getProperty(AddressedSocket.GROUP, "");
+    this.group = info.getProperty(SocketGroups.PROPERTY, "");
     this.peer = info.getProperty(PEER);
   }
 
@@ -48,7 +49,7 @@ public final class PostgresSockets extends SocketFactory {
   @Override
   public Socket createSocket() throws IOException {
     return target.startsWith("/")
-        ? new UnixSocket(target, peer)
+        ? new UnixSocket(target, peer, group)
         : new AddressedSocket(target, group);
   }
 

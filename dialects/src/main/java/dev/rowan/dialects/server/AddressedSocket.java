@@ -10,12 +10,8 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketAddress;
 import java.net.SocketTimeoutException;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A socket that connects to a given IP address, regardless of which address the driver resolved.
@@ -23,21 +19,14 @@ import org.slf4j.LoggerFactory;
  *
  * <p>If the server hangs, a plain socket can block indefinitely while writing or while closing a
  * TLS connection, because no driver sets a timeout for these operations. This socket avoids both
- * problems. Any thread can close all sockets of a group.
+ * problems.
  */
 public final class AddressedSocket extends Socket {
-  /** The driver property that names a socket's group. */
-  public static final String GROUP = "rowanSocketGroup";
-
-  private static final Logger LOG = LoggerFactory.getLogger(AddressedSocket.class);
-
   /**
    * The number of bytes that the kernel accepts without blocking. Writes with a timeout are split
    * into chunks of this size.
    */
   private static final int CHUNK_BYTES = 16 << 10;
-
-  private static final Set<AddressedSocket> OPEN = ConcurrentHashMap.newKeySet();
 
   private final String address;
   private final String group;
@@ -49,24 +38,18 @@ public final class AddressedSocket extends Socket {
 
   /**
    * @param address a numeric IP address
+   * @param group see {@link SocketGroups}
    */
   public AddressedSocket(String address, String group) {
     this.address = address;
     this.group = group;
   }
 
-  /** Closes all sockets of a group, which aborts any calls that are waiting for the server. */
-  static void closeAll(String group) {
-    OPEN.stream()
-        .filter(socket -> socket.group.equals(group))
-        .forEach(AddressedSocket::closeQuietly);
-  }
-
   @Override
   public void connect(SocketAddress endpoint, int timeoutMillis) throws IOException {
     int port = ((InetSocketAddress) endpoint).getPort();
     super.connect(new InetSocketAddress(InetAddress.ofLiteral(address), port), timeoutMillis);
-    OPEN.add(this);
+    SocketGroups.add(this, group);
   }
 
   @Override
@@ -106,7 +89,7 @@ public final class AddressedSocket extends Socket {
     var _ =
         written.exceptionally(_ -> {
           timedOut = true;
-          closeQuietly();
+          SocketGroups.closeQuietly(this);
           return null;
         });
     try {
@@ -130,17 +113,9 @@ public final class AddressedSocket extends Socket {
     }
   }
 
-  private void closeQuietly() {
-    try {
-      close();
-    } catch (IOException e) {
-      LOG.debug("could not close a socket", e);
-    }
-  }
-
   @Override
   public void close() throws IOException {
-    OPEN.remove(this);
+    SocketGroups.remove(this);
     super.close();
   }
 }

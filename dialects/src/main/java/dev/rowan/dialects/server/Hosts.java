@@ -118,9 +118,9 @@ public final class Hosts implements AutoCloseable {
    *     close each other's sockets
    */
   public record Address(String host, @Nullable InetAddress ip, UUID owner) {
-    /** Returns the group name of the {@link AddressedSocket}s that connect to this address. */
+    /** Returns the {@linkplain SocketGroups group} of the sockets that connect to this address. */
     public String socketGroup() {
-      return owner + " " + this;
+      return SocketGroups.subgroup(owner.toString(), this);
     }
 
     @Override
@@ -237,8 +237,13 @@ public final class Hosts implements AutoCloseable {
   synchronized void serverChanged() {
     previouslyChosen.stream()
         .filter(address -> !address.equals(chosen))
-        .forEach(address -> AddressedSocket.closeAll(address.socketGroup()));
+        .forEach(address -> SocketGroups.closeAll(address.socketGroup()));
     previouslyChosen.clear();
+  }
+
+  /** Closes the sockets to all addresses. */
+  void disconnect() {
+    SocketGroups.closeAll(id.toString());
   }
 
   /** Records that the chosen server didn't respond in time. */

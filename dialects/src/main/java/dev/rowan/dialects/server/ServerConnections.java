@@ -11,12 +11,16 @@ import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.sql.SQLTransientException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +45,12 @@ public abstract class ServerConnections implements AutoCloseable {
   /** How long a call waits while another thread checks whether the server is reachable. */
   private static final Duration TEST_WAIT = Duration.ofSeconds(3);
 
+  /** How long {@link #interrupt} waits for the server to cancel the running statements. */
+  private static final Duration CANCEL_WAIT = Duration.ofSeconds(1);
+
+  /** How long {@link #close} waits for the driver to end its sessions before it disconnects. */
+  private static final Duration CLOSE_WAIT = Duration.ofMillis(250);
+
   private final ServerDatabase database;
   private final HikariDataSource pool;
 
@@ -48,6 +58,7 @@ public abstract class ServerConnections implements AutoCloseable {
   private final Set<Connection> longCalls = ConcurrentHashMap.newKeySet();
 
   private volatile boolean interrupted;
+  private volatile boolean closed;
 
   private final ReentrantLock testing = new ReentrantLock();
   private volatile @Nullable SQLException lastFailure;
@@ -134,8 +145,11 @@ public abstract class ServerConnections implements AutoCloseable {
     return true;
   }
 
-  /** Aborts the given long-running calls, including their statements on the server. */
-  protected abstract void abort(Set<Connection> calls);
+  /** Asks the server to cancel a connection's running statement. May block if the server hangs. */
+  protected abstract void cancel(Connection connection) throws SQLException;
+
+  /** Closes a connection that may be in use, without waiting for the server. */
+  protected abstract void disconnect(Connection connection) throws SQLException;
 
   /**
    * Runs a call on a pooled connection.
@@ -269,8 +283,8 @@ public abstract class ServerConnections implements AutoCloseable {
     for (int idle = pool.getHikariPoolMXBean().getIdleConnections(); ; idle--) {
       Connection connection = take(doing);
       try {
-        extendTimeout(connection);
         database.prepareLongWork(connection);
+        extendTimeout(connection);
         return connection;
       } catch (SQLException e) {
         pool.evictConnection(connection);
@@ -303,7 +317,34 @@ public abstract class ServerConnections implements AutoCloseable {
   /** Aborts all long-running calls, including any that start later. */
   final void interrupt() {
     interrupted = true;
-    abort(longCalls);
+    List<Connection> calls = List.copyOf(longCalls);
+    runAtMost(CANCEL_WAIT, calls.stream().map(call -> () -> cancel(call)));
+    for (Connection call : calls) {
+      runQuietly(() -> disconnect(call));
+    }
+  }
+
+  private interface ShutdownStep {
+    void run() throws SQLException;
+  }
+
+  /** Runs steps in parallel, and abandons those that the server doesn't let finish in time. */
+  private static void runAtMost(Duration wait, Stream<ShutdownStep> steps) {
+    Executor threads = task -> Thread.ofVirtual().name("rowan-disconnect").start(task);
+    CompletableFuture.allOf(
+            steps
+                .map(step -> CompletableFuture.runAsync(() -> runQuietly(step), threads))
+                .toArray(CompletableFuture[]::new))
+        .completeOnTimeout(null, wait.toNanos(), TimeUnit.NANOSECONDS)
+        .join();
+  }
+
+  private static void runQuietly(ShutdownStep step) {
+    try {
+      step.run();
+    } catch (SQLException e) {
+      LOG.debug("could not abort a call", e);
+    }
   }
 
   /** Takes a connection from the pool. The caller must close it. */
@@ -378,13 +419,16 @@ public abstract class ServerConnections implements AutoCloseable {
   }
 
   final void checkOpen() {
-    if (pool.isClosed()) {
+    if (closed) {
       throw new IllegalStateException("the log is closed");
     }
   }
 
+  /** Closes all connections and aborts their calls, even if the server hangs. */
   @Override
   public final void close() {
-    pool.close();
+    closed = true;
+    runAtMost(CLOSE_WAIT, Stream.of(pool::close));
+    database.hosts().disconnect();
   }
 }

@@ -37,17 +37,28 @@ public final class UnixSocket extends Socket {
     }
   }
 
+  private final String group;
+
   /**
    * @param peer the user that the server process must run as, or null to accept any user
+   * @param group see {@link SocketGroups}
    */
-  public UnixSocket(String path, @Nullable String peer) throws IOException {
+  public UnixSocket(String path, @Nullable String peer, String group) throws IOException {
     super(new ChannelSocket(path, peer));
+    this.group = group;
   }
 
   /** Connects to the socket's path, ignoring the address that the driver passes. */
   @Override
   public void connect(SocketAddress ignored, int timeoutMillis) throws IOException {
     super.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), timeoutMillis);
+    SocketGroups.add(this, group);
+  }
+
+  @Override
+  public void close() throws IOException {
+    SocketGroups.remove(this);
+    super.close();
   }
 
   /** Ignores TCP options. */

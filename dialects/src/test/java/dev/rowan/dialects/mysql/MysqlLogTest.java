@@ -63,6 +63,18 @@ final class MysqlLogTest extends ServerLogContract {
   }
 
   @Override
+  protected String host() {
+    return Server.host();
+  }
+
+  @Override
+  protected ServerDatabase databaseWithLongTimeouts(String host) {
+    Map<String, String> options = new HashMap<>(Server.login());
+    options.putAll(Map.of("connectTimeout", "3600000", "socketTimeout", "3600000"));
+    return new MysqlDatabase(host, database, options);
+  }
+
+  @Override
   protected void createUser(String name, String password) throws SQLException {
     Server.execute("", "CREATE USER IF NOT EXISTS " + name + " IDENTIFIED BY '" + password + "'");
   }

@@ -61,6 +61,19 @@ final class PostgresLogTest extends ServerLogContract {
   }
 
   @Override
+  protected String host() {
+    return Server.host();
+  }
+
+  @Override
+  protected ServerDatabase databaseWithLongTimeouts(String host) {
+    Map<String, String> options = new HashMap<>(login);
+    options.putAll(
+        Map.of("connectTimeout", "3600", "socketTimeout", "3600", "cancelSignalTimeout", "3600"));
+    return new PostgresDatabase(host, database, options);
+  }
+
+  @Override
   protected void createUser(String name, String password) throws SQLException {
     Server.execute("postgres", "CREATE ROLE " + name + " LOGIN PASSWORD '" + password + "'");
   }

@@ -52,10 +52,11 @@ final class AddressedSocketTest {
 
   @Test
   void closingAGroupClosesOnlyItsSockets() {
-    AddressedSocket.closeAll("another group");
+    SocketGroups.closeAll(group.substring(0, 8));
+    SocketGroups.closeAll(SocketGroups.subgroup(group, "other"));
     assertThat(socket.isClosed()).isFalse();
 
-    AddressedSocket.closeAll(group);
+    SocketGroups.closeAll(group);
     assertThat(socket.isClosed()).isTrue();
   }
 

@@ -38,6 +38,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
@@ -49,6 +50,9 @@ import org.slf4j.LoggerFactory;
 public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
     implements BulkLoadContract, MetaRowsContract, ServerHistoryContract {
   private static final Logger LOG = LoggerFactory.getLogger(ServerLogContract.class);
+
+  /** The size of a key whose download takes many packets. */
+  private static final int STALLED_KEY_BYTES = 1 << 20;
 
   protected final String database;
 
@@ -71,6 +75,12 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
   protected abstract ServerDatabase database(String name);
 
   protected abstract ServerDatabase database(String name, String user, String password);
+
+  /** Returns the server's host and port. */
+  protected abstract String host();
+
+  /** Returns this test's database at another address, with client timeouts of an hour. */
+  protected abstract ServerDatabase databaseWithLongTimeouts(String host);
 
   /** Creates a user without any privileges. */
   protected abstract void createUser(String name, String password) throws SQLException;
@@ -455,6 +465,47 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
           .containsExactly(read.heads().get(1).token(), batches.head().token());
       assertThat(replayed.rows()).containsExactly(read.rows().getLast());
       assertThat(replayed.meta()).isEqualTo(read.meta());
+    }
+  }
+
+  /** CFG-4. MariaDB's driver aborts a call by logging in to the server, and then waits for it. */
+  @Test
+  void interruptAbortsLoadFromStalledServer() throws Exception {
+    log.append(batches.next(batches.put("k".repeat(STALLED_KEY_BYTES), "v")));
+
+    assertAbortsStalledCall(LoadedLog::from, RevisionLog::interrupt);
+  }
+
+  @Test
+  void closeAbortsReadFromStalledServer() throws Exception {
+    LogRow row = batches.put("k".repeat(STALLED_KEY_BYTES), "v");
+    log.append(batches.next(row));
+
+    assertAbortsStalledCall(stalled -> stalled.rows(new long[] {row.id()}), RevisionLog::close);
+  }
+
+  private interface LogCall {
+    Object on(FailoverLog log) throws LogException;
+  }
+
+  /** Stalls the link in the middle of the call's response, and then aborts the call. */
+  private void assertAbortsStalledCall(LogCall call, Consumer<FailoverLog> abort) throws Exception {
+    try (ExecutorService threads = Executors.newCachedThreadPool();
+        DatabaseLink link = new DatabaseLink(host());
+        FailoverLog stalled = databaseWithLongTimeouts(link.host()).openLog()) {
+      link.blockResponsesAfter(STALLED_KEY_BYTES / 2);
+      Future<?> calling = threads.submit(() -> call.on(stalled));
+      await().until(link::isBlocked);
+
+      Future<?> aborting = threads.submit(() -> abort.accept(stalled));
+
+      try {
+        await().until(() -> aborting.isDone() && calling.isDone());
+      } finally {
+        link.open();
+      }
+      aborting.get();
+      assertThatThrownBy(calling::get).hasCauseInstanceOf(LogException.Unavailable.class);
     }
   }
 
