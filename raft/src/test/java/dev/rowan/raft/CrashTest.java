@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.ChildJvm;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.Suite;
 import dev.rowan.raft.member.RaftMembers;
@@ -65,23 +66,14 @@ class CrashTest {
 
   private Process start(long id, String prefix, int[] ports, Queue<String> acknowledged)
       throws IOException {
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-Xmx128m",
-                "--enable-native-access=ALL-UNNAMED",
-                "-cp",
-                System.getProperty("java.class.path"),
-                CrashingMember.class.getName(),
-                Long.toString(id),
-                prefix,
-                directory.toString()));
+    List<String> arguments =
+        new ArrayList<>(List.of(Long.toString(id), prefix, directory.toString()));
     for (int port : ports) {
-      command.add(Integer.toString(port));
+      arguments.add(Integer.toString(port));
     }
+    String[] command =
+        ChildJvm.command(
+            List.of("-Xmx128m"), CrashingMember.class, arguments.toArray(String[]::new));
     Process process =
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
     Thread.ofVirtual().start(() -> read(process, acknowledged));

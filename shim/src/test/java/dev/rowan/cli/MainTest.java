@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.cli.warmup.Warmup;
+import dev.rowan.harness.ChildJvm;
 import dev.rowan.harness.Exec;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
@@ -15,7 +16,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -73,17 +73,9 @@ final class MainTest {
   }
 
   private Exec runWithoutLateLibrary(Class<?> main, String... arguments) {
-    Stream<String> java =
-        Stream.of(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
-            "--enable-native-access=ALL-UNNAMED",
-            "-Djava.io.tmpdir=" + directory,
-            "-cp",
-            classPathWithout(LATE_LIBRARY),
-            main.getName());
-    return Exec.run(Stream.concat(java, Stream.of(arguments)).toArray(String[]::new));
+    List<String> options =
+        List.of("-Djava.io.tmpdir=" + directory, "-cp", classPathWithout(LATE_LIBRARY));
+    return Exec.run(ChildJvm.command(options, main, arguments));
   }
 
   private static String classPathWithout(String library) {

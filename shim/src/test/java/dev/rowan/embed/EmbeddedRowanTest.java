@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rowan.dialects.LogException;
+import dev.rowan.harness.ChildJvm;
 import dev.rowan.harness.Exec;
 import dev.rowan.harness.Ports;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.Statement;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -65,13 +67,11 @@ final class EmbeddedRowanTest {
   void startWithoutSqliteLibraryNamesTheRemedy() {
     Exec starts =
         Exec.run(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-Dorg.sqlite.tmpdir=" + directory.resolve("missing"),
-            "-cp",
-            System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
-            TwoStarts.class.getName(),
-            data(),
-            ANY_PORT);
+            ChildJvm.command(
+                List.of("-Dorg.sqlite.tmpdir=" + directory.resolve("missing")),
+                TwoStarts.class,
+                data(),
+                ANY_PORT));
 
     assertThat(starts.output().lines().filter(line -> line.startsWith("failed: ")))
         .hasSize(2)

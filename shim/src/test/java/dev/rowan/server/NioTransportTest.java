@@ -2,12 +2,12 @@ package dev.rowan.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.ChildJvm;
 import dev.rowan.harness.Exec;
 import dev.rowan.harness.Suite;
 import io.netty.channel.epoll.Epoll;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.platform.engine.DiscoverySelector;
@@ -33,15 +33,7 @@ final class NioTransportTest {
   @Test
   void portsAndServersWorkOverNio() {
     Exec tests =
-        Exec.run(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-Dio.netty.transport.noNative=true",
-            "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
-            "--enable-native-access=ALL-UNNAMED",
-            "-cp",
-            System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
-            Runner.class.getName());
+        Exec.run(ChildJvm.command(List.of("-Dio.netty.transport.noNative=true"), Runner.class));
 
     assertThat(tests.status()).as(tests.output()).isZero();
     assertThat(tests.output()).contains("epoll: false").doesNotContain("Unknown channel option");
