@@ -10,7 +10,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        area: [quorum, databases, failover, backup, follow, clients, etcd, packages, fuzz, seeds]
+        area: [quorum, databases, failover, limits, backup, follow, clients, etcd, packages, fuzz, seeds]
     runs-on: ubuntu-24.04
     # The tests use Debian's packages, and need root to mount disks.
     container:

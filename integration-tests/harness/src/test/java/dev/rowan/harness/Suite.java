@@ -50,6 +50,13 @@ public final class Suite {
   @Tag("failover")
   public @interface Failover {}
 
+  /** Tests at the limits of the heap, the quota, and a database's disk and transactions. */
+  @Inherited
+  @Retention(RUNTIME)
+  @Tag("long")
+  @Tag("limits")
+  public @interface Limits {}
+
   /** Tests of archives, snapshots, restores and imports. */
   @Inherited
   @Retention(RUNTIME)

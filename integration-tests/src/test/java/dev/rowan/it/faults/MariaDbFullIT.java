@@ -17,7 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests Rowan on a MariaDB server that runs out of space. */
-@Suite.Databases
+@Suite.Limits
 final class MariaDbFullIT extends FullDatabaseContract {
   @Override
   DatabaseServer startWithTablesIn(Path directory) {

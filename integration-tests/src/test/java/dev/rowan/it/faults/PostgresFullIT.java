@@ -9,7 +9,7 @@ import java.nio.file.Path;
  * Tests Rowan on a PostgreSQL server that runs out of space, either for its tables or for its
  * write-ahead log.
  */
-@Suite.Databases
+@Suite.Limits
 final class PostgresFullIT extends FullDatabaseContract {
   @Override
   DatabaseServer startWithTablesIn(Path directory) {

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests deletions that exceed a database's limit on the size of a transaction. */
-@Suite.Databases
+@Suite.Limits
 @Timeout(300)
 final class TransactionLimitIT {
   /** Allows the deletion of 5,000 keys, but not of 20,000. */

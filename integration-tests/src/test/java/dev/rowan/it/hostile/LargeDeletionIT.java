@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests deletions at and beyond the limit of the heap, with the default profile and policy. */
-@Suite.Databases
+@Suite.Limits
 final class LargeDeletionIT {
   private static final int HEAP_MIB = 128;
   private static final int KEYS = 450_000;

@@ -65,14 +65,14 @@ final class FairQuotaIT {
   }
 
   @Test
-  @Suite.Databases
+  @Suite.Limits
   void allPostgresInstancesEnforceQuotaForCompressibleValues() {
     randomBytes = 20_000;
     overInstances(PostgresServer.shared().newDatabase());
   }
 
   @Test
-  @Suite.Databases
+  @Suite.Limits
   void allMariaDbInstancesEnforceQuota() {
     overInstances(MariaDbServer.shared().newDatabase());
   }
@@ -100,7 +100,7 @@ final class FairQuotaIT {
   }
 
   @Test
-  @Suite.Databases
+  @Suite.Limits
   void instanceWithFullIndexSurvivesReload() {
     String endpoint = PostgresServer.shared().newDatabase();
     try (Server other = Embedded.over(endpoint);
