@@ -52,8 +52,8 @@ public final class Hosts implements AutoCloseable {
   /** A shorter wait than {@link #OTHERS_WAIT}, used for a server that has already timed out. */
   private static final Duration STALLED_WAIT = Duration.ofMillis(300);
 
-  private static final Executor THREADS =
-      task -> Thread.ofVirtual().name("rowan-hosts").start(task);
+  /** Runs calls that may block on a server, so that the caller can stop waiting for them. */
+  static final Executor THREADS = task -> Thread.ofVirtual().name("rowan-hosts").start(task);
 
   private final List<String> hosts;
   private final Dialect dialect;

@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -330,10 +329,9 @@ public abstract class ServerConnections implements AutoCloseable {
 
   /** Runs steps in parallel, and abandons those that the server doesn't let finish in time. */
   private static void runAtMost(Duration wait, Stream<ShutdownStep> steps) {
-    Executor threads = task -> Thread.ofVirtual().name("rowan-disconnect").start(task);
     CompletableFuture.allOf(
             steps
-                .map(step -> CompletableFuture.runAsync(() -> runQuietly(step), threads))
+                .map(step -> CompletableFuture.runAsync(() -> runQuietly(step), Hosts.THREADS))
                 .toArray(CompletableFuture[]::new))
         .completeOnTimeout(null, wait.toNanos(), TimeUnit.NANOSECONDS)
         .join();
