@@ -53,6 +53,12 @@ final class PostgresWriteLock {
             "SET LOCAL lock_timeout = " + SharedLog.WRITE_LOCK_WAIT_MAX.toMillis(),
             "SET LOCAL idle_in_transaction_session_timeout = " + HELD_MAX.toMillis(),
             "SET LOCAL tcp_user_timeout = " + HELD_MAX.toMillis(),
+            // Planning takes longer than the query, so reuse one plan. It may have been made for
+            // tiny tables, so it must use the indexes. The scan of the one-row store table then
+            // has a penalty in its cost, which would trigger JIT compilation.
+            "SET LOCAL plan_cache_mode = force_generic_plan",
+            "SET LOCAL enable_seqscan = off",
+            "SET LOCAL jit = off",
             "SELECT pg_advisory_xact_lock(" + schema.writeLock() + ")",
             // Reset the lock timeout, so that the append itself runs with the usual one.
             "SET LOCAL lock_timeout TO DEFAULT");
