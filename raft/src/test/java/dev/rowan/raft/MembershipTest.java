@@ -166,6 +166,8 @@ class MembershipTest {
       await().atMost(Cluster.PATIENCE).until(() -> cluster.member(2).status().leaderId() == 1);
       cluster.open(1, RaftConfig.Start.NEW);
       cluster.write("the learner outlives its leader");
+      // Until the learner has applied its membership, it is still waiting to be added.
+      cluster.awaitReplicated("the learner outlives its leader");
       Cluster.get(cluster.member(1).remove(2));
 
       assertThat(Cluster.get(cluster.member(2).stopped())).isInstanceOf(StopReason.Removed.class);
