@@ -11,7 +11,9 @@ import java.net.Socket;
 import java.net.SocketAddress;
 import java.net.SocketTimeoutException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * A socket that connects to a given IP address, regardless of which address the driver resolved.
@@ -28,12 +30,19 @@ public final class AddressedSocket extends Socket {
    */
   private static final int CHUNK_BYTES = 16 << 10;
 
+  /** Runs a task after 100 ms, which is therefore the precision of the write timeout. */
+  private static final Executor AFTER_CHECK_PERIOD =
+      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS, Runnable::run);
+
   private final String address;
   private final String group;
+  private final AtomicBoolean checkPending = new AtomicBoolean();
 
   /** The number of bytes written since data was last received from the server. */
   private volatile long unansweredBytes;
 
+  private volatile boolean writing;
+  private volatile long deadlineNanos;
   private volatile boolean timedOut;
 
   /**
@@ -85,19 +94,40 @@ public final class AddressedSocket extends Socket {
   /** Writes the bytes, using the socket's read timeout as a write timeout. */
   private void writeWithTimeout(OutputStream out, byte[] bytes, int offset, int length)
       throws IOException {
-    var written = new CompletableFuture<Void>().orTimeout(getSoTimeout(), TimeUnit.MILLISECONDS);
-    var _ =
-        written.exceptionally(_ -> {
-          timedOut = true;
-          SocketGroups.closeQuietly(this);
-          return null;
-        });
+    deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(getSoTimeout());
+    writing = true;
+    scheduleCheck();
     try {
       out.write(bytes, offset, length);
     } catch (IOException e) {
       throw timedOut ? new SocketTimeoutException("Write timed out") : e;
     } finally {
-      written.complete(null);
+      writing = false;
+    }
+  }
+
+  /**
+   * Schedules a check of the deadline, unless one is pending. A timer for each write would wake a
+   * thread several times per commit.
+   */
+  private void scheduleCheck() {
+    if (!checkPending.getAndSet(true)) {
+      AFTER_CHECK_PERIOD.execute(this::checkDeadline);
+    }
+  }
+
+  private void checkDeadline() {
+    // Clear the flag first, so that a write that this check misses schedules another one.
+    checkPending.set(false);
+    long now = System.nanoTime();
+    if (!writing) {
+      return;
+    }
+    if (now - deadlineNanos < 0) {
+      scheduleCheck();
+    } else {
+      timedOut = true;
+      SocketGroups.closeQuietly(this);
     }
   }
 

@@ -10,10 +10,13 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.SocketTimeoutException;
+import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Uses a server socket that never reads or responds, although the kernel accepts connections to it.
@@ -36,10 +39,12 @@ final class AddressedSocketTest {
     server.close();
   }
 
-  @Test
-  void writeTimesOutIfServerDoesNotRead() throws IOException {
-    socket.setSoTimeout(100);
+  @ParameterizedTest
+  @ValueSource(ints = {100, 350})
+  void writeTimesOutIfServerDoesNotRead(int timeoutMillis) throws IOException {
+    socket.setSoTimeout(timeoutMillis);
     OutputStream out = socket.getOutputStream();
+    long began = System.nanoTime();
 
     assertThatThrownBy(
             () -> {
@@ -48,6 +53,19 @@ final class AddressedSocketTest {
               }
             })
         .isInstanceOf(SocketTimeoutException.class);
+    assertThat(Duration.ofNanos(System.nanoTime() - began).toMillis())
+        .isGreaterThanOrEqualTo(timeoutMillis);
+  }
+
+  @Test
+  void completedWriteDoesNotTimeOut() throws IOException {
+    socket.setSoTimeout(50);
+    socket.getOutputStream().write(new byte[20_000]);
+    socket.setSoTimeout(400);
+
+    assertThatThrownBy(() -> socket.getInputStream().read())
+        .isInstanceOf(SocketTimeoutException.class);
+    assertThat(socket.isClosed()).isFalse();
   }
 
   @Test
