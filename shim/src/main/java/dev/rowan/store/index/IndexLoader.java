@@ -7,7 +7,6 @@ import dev.rowan.dialects.MetaRow;
 import dev.rowan.store.host.Host;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -20,9 +19,8 @@ import org.jspecify.annotations.Nullable;
  * would cause a cache miss at every level of the tree. The calling thread reads the log while
  * another thread sorts the rows read so far.
  *
- * <p>Each chunk of rows is sorted into a run, which has one entry for each key. The runs are
- * merged, and the tree is built bottom-up from the final run. For example, with chunks of three
- * rows:
+ * <p>Each chunk of rows is sorted into a {@link SortedRun}. The runs are merged, and the tree is
+ * built bottom-up from the final run. For example, with chunks of three rows:
  *
  * <pre>
  *  rows    c2 a3 c4     b5 a6 d7
@@ -67,14 +65,14 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
   private final Executor sorter;
   private final int chunkBytesMax;
 
-  private final List<KeyEntry> chunk = new ArrayList<>();
+  private List<KeyEntry> chunk = new ArrayList<>();
   private long chunkBytes;
   private long loadedBytes;
   private CompletableFuture<?> sorted = CompletableFuture.completedFuture(null);
   private final Queue<CompletableFuture<?>> waiting = new ArrayDeque<>();
 
   /** The sorted runs, oldest first. Only one task accesses them at a time. */
-  private final List<KeyEntry[]> runs = new ArrayList<>();
+  private final List<SortedRun> runs = new ArrayList<>();
 
   /** A published index and the log head that it corresponds to. */
   public record Loaded(KeyIndex index, Head head) {}
@@ -131,7 +129,7 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
     if (chunkBytes >= chunkBytesMax) {
       loadedBytes += chunkBytes;
       int ratio = loadedBytes < HEAP_BYTES / 4 ? RUN_RATIO : TIGHT_RUN_RATIO;
-      KeyEntry[] rows = takeChunk();
+      List<KeyEntry> rows = takeChunk();
       sorted = sorted.thenRunAsync(() -> addRun(rows, ratio), sorter);
       waiting.add(sorted);
       if (waiting.size() > QUEUED_CHUNKS_MAX) {
@@ -140,15 +138,15 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
     }
   }
 
-  private KeyEntry[] takeChunk() {
-    KeyEntry[] rows = chunk.toArray(KeyEntry[]::new);
-    chunk.clear();
+  private List<KeyEntry> takeChunk() {
+    List<KeyEntry> rows = chunk;
+    chunk = new ArrayList<>(rows.size());
     chunkBytes = 0;
     return rows;
   }
 
   KeyIndex finish(Head head) {
-    KeyEntry[] last = sort(takeChunk());
+    SortedRun last = sort(takeChunk());
     sorted.join();
     while (!runs.isEmpty()) {
       last = merge(runs.removeLast(), last);
@@ -156,66 +154,26 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
     return new KeyIndex(last, head);
   }
 
-  private void addRun(KeyEntry[] rows, int ratio) {
-    KeyEntry[] run = sort(rows);
-    while (!runs.isEmpty() && runs.getLast().length < (long) ratio * run.length) {
+  private void addRun(List<KeyEntry> rows, int ratio) {
+    SortedRun run = sort(rows);
+    while (!runs.isEmpty() && runs.getLast().size() < (long) ratio * run.size()) {
       run = merge(runs.removeLast(), run);
     }
     runs.add(run);
   }
 
-  /** Turns a chunk into a run. The sort is stable, so the rows of each key stay in log order. */
-  private KeyEntry[] sort(KeyEntry[] rows) {
-    Arrays.sort(rows, IndexLoader::compare);
-    int size = 0;
-    for (KeyEntry row : rows) {
-      if (size > 0 && compare(rows[size - 1], row) == 0) {
-        rows[size - 1] = rows[size - 1].followedBy(row);
-      } else {
-        rows[size++] = row;
-      }
-    }
-    for (int i = 0; i < size; i++) {
-      rows[i] = shared(rows[i]);
-    }
-    return trimmed(rows, size);
+  private SortedRun sort(List<KeyEntry> rows) {
+    SortedRun run = SortedRun.of(rows);
+    run.replaceAll(this::shared);
+    return run;
+  }
+
+  private SortedRun merge(SortedRun older, SortedRun newer) {
+    return older.merge(newer, (first, second) -> shared(first.followedBy(second)));
   }
 
   private KeyEntry shared(KeyEntry entry) {
     KeyEntry known = previous == null ? null : previous.get(entry.key());
     return known == null ? entry : entry.reusing(known);
-  }
-
-  /** Merges two runs, which can't be used afterwards. */
-  @SuppressWarnings("NullAway") // The cleared elements are never read.
-  private KeyEntry[] merge(KeyEntry[] older, KeyEntry[] newer) {
-    KeyEntry[] merged = new KeyEntry[older.length + newer.length];
-    int size = 0;
-    int next = 0;
-    for (int i = 0; i < newer.length; i++) {
-      KeyEntry entry = newer[i];
-      int order = -1;
-      while (next < older.length && (order = compare(older[next], entry)) < 0) {
-        merged[size++] = older[next++];
-      }
-      if (order == 0) {
-        entry = shared(older[next].followedBy(entry));
-        // Release the merged entries now, or the heap would hold two copies of all revisions until
-        // the merge has finished.
-        older[next++] = null;
-        newer[i] = null;
-      }
-      merged[size++] = entry;
-    }
-    System.arraycopy(older, next, merged, size, older.length - next);
-    return trimmed(merged, size + older.length - next);
-  }
-
-  private static KeyEntry[] trimmed(KeyEntry[] entries, int size) {
-    return size == entries.length ? entries : Arrays.copyOf(entries, size);
-  }
-
-  private static int compare(KeyEntry one, KeyEntry other) {
-    return Arrays.compareUnsigned(one.key(), other.key());
   }
 }

@@ -69,8 +69,8 @@ public final class KeyIndex {
     tree.beginBatch(tree.root());
   }
 
-  /** Creates an index from entries in key order, and publishes it at the given log head. */
-  KeyIndex(KeyEntry[] sorted, Head head) {
+  /** Creates an index from a run, which it empties, and publishes it at the given log head. */
+  KeyIndex(SortedRun sorted, Head head) {
     tree.build(sorted);
     countHistory = KeyCountHistory.after(head.revision());
     newestRevision = head.revision();

@@ -31,11 +31,11 @@ final class KeyTree {
     return root;
   }
 
-  /** Rebuilds the tree bottom-up from entries in key order, discarding its previous contents. */
-  void build(KeyEntry[] sorted) {
+  /** Rebuilds the tree bottom-up from a run, which it empties. Discards its previous contents. */
+  void build(SortedRun sorted) {
     List<Node> level = new ArrayList<>();
-    for (int from = 0; from < sorted.length; from += Node.FANOUT) {
-      level.add(LeafNode.of(batch, sorted, from, Math.min(sorted.length, from + Node.FANOUT)));
+    while (sorted.size() > 0) {
+      level.add(LeafNode.takeFrom(sorted, batch));
     }
     while (level.size() > 1) {
       List<Node> children = level;

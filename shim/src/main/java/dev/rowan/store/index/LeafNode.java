@@ -41,11 +41,12 @@ final class LeafNode extends Node {
     this.heads = heads;
   }
 
-  /** Creates a leaf from a slice of a sorted array of entries. */
-  static LeafNode of(long batch, KeyEntry[] sorted, int from, int to) {
+  /** Creates a leaf from as many entries at the front of a run as fit. */
+  static LeafNode takeFrom(SortedRun sorted, long batch) {
     LeafNode leaf = new LeafNode(batch);
-    leaf.size = to - from;
-    System.arraycopy(sorted, from, leaf.entries, 0, leaf.size);
+    while (leaf.size < FANOUT && sorted.size() > 0) {
+      leaf.entries[leaf.size++] = sorted.take();
+    }
     leaf.recomputePrefix();
     leaf.summarize();
     leaf.sumBytes();
