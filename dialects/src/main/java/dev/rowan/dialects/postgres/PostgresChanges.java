@@ -72,8 +72,13 @@ final class PostgresChanges {
     return (long) rowsMax + RenderedStatement.VALUE_ROWS;
   }
 
-  /** The result of the statement. */
+  /**
+   * The result of the statement.
+   *
+   * @param waited whether a statement before the query had to wait for the write lock
+   */
   record Found(
+      boolean waited,
       Snapshot snapshot,
       boolean synchronous,
       List<LogRow> rows,
@@ -108,7 +113,8 @@ final class PostgresChanges {
     private final int resultsBefore;
 
     /**
-     * @param before statements without parameters to run before the query
+     * @param before statements without parameters to run before the query. The only one that may
+     *     return a row acquires the write lock, and returns whether it had to wait
      */
     ChangesQuery(String... before) {
       sql = String.join("; ", before) + (before.length > 0 ? "; " : "") + CHANGES_SINCE;
@@ -124,17 +130,22 @@ final class PostgresChanges {
         select.setLong(4, known.position());
         select.setLong(5, known.position());
         select.execute();
+        boolean waited = false;
         for (int i = 0; i < resultsBefore; i++) {
+          try (ResultSet lock = select.getResultSet()) {
+            waited |= lock != null && lock.next() && lock.getBoolean(1);
+          }
           select.getMoreResults();
         }
         try (ResultSet result = select.getResultSet()) {
-          return found(result, known.clusterId());
+          return found(result, known.clusterId(), waited);
         }
       }
     }
   }
 
-  private static Found found(ResultSet result, long clusterId) throws SQLException, LogException {
+  private static Found found(ResultSet result, long clusterId, boolean waited)
+      throws SQLException, LogException {
     Snapshot snapshot = null;
     boolean synchronous = false;
     List<LogRow> rows = new ArrayList<>();
@@ -155,7 +166,7 @@ final class PostgresChanges {
     if (snapshot == null) {
       throw PostgresReads.noHead();
     }
-    return new Found(snapshot, synchronous, rows, meta, heads);
+    return new Found(waited, snapshot, synchronous, rows, meta, heads);
   }
 
   private static LogRow row(ResultSet result) throws SQLException {

@@ -37,9 +37,10 @@ final class PostgresLog extends ServerLog {
   private final PostgresListener listener;
   private final PostgresNotifier notifier;
   private final PostgresWriteLock writeLock;
+  private final Rotation rotation = new Rotation();
 
-  /** Whether any other instance was alive when this instance last announced itself. */
-  private volatile boolean hasOtherInstances = true;
+  /** The number of live instances when this instance last announced itself. */
+  private volatile int instances = Integer.MAX_VALUE;
 
   /** Creates the log. The database must already be open. */
   PostgresLog(
@@ -79,8 +80,10 @@ final class PostgresLog extends ServerLog {
             rejected.throwUnlessAppended(batch);
           }
           long position = batch.expectedPosition() + 1;
-          if (hasOtherInstances && listener.notifies()) {
-            notifier.appended(position);
+          if (instances > 1 && listener.notifies()) {
+            boolean waited = inTurn != null && writeLock.waited();
+            notifier.appended(
+                position, rotation.continuesWith(position, System.nanoTime(), waited, instances));
           }
           trim(connection, position);
           return batch;
@@ -220,7 +223,7 @@ final class PostgresLog extends ServerLog {
   @Override
   public List<InstanceRow> announce(InstanceRow self) throws LogException {
     List<InstanceRow> liveInstances = super.announce(self);
-    hasOtherInstances = liveInstances.size() > 1;
+    instances = liveInstances.size();
     return liveInstances;
   }
 

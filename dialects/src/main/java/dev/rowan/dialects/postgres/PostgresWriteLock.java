@@ -38,6 +38,7 @@ final class PostgresWriteLock {
   private final PostgresSchema schema;
   private final PostgresChanges.ChangesQuery lockQuery;
   private @Nullable Connection held;
+  private boolean waited;
   private boolean bypassed;
   private boolean checkDenied;
   private boolean waitFailed;
@@ -59,7 +60,8 @@ final class PostgresWriteLock {
             "SET LOCAL plan_cache_mode = force_generic_plan",
             "SET LOCAL enable_seqscan = off",
             "SET LOCAL jit = off",
-            "SELECT pg_advisory_xact_lock(" + schema.writeLock() + ")",
+            "SELECT NOT pg_try_advisory_xact_lock(%1$s), pg_advisory_xact_lock(%1$s)"
+                .formatted(schema.writeLock()),
             // Reset the lock timeout, so that the append itself runs with the usual one.
             "SET LOCAL lock_timeout TO DEFAULT");
   }
@@ -74,6 +76,7 @@ final class PostgresWriteLock {
       held = connection;
       connection.setAutoCommit(false);
       PostgresChanges.Found found = lockQuery.find(connection, schema, known, rowsMax);
+      waited = found.waited();
       waitFailed = false;
       futileWaits = 0;
       return found;
@@ -142,6 +145,11 @@ final class PostgresWriteLock {
     boolean was = bypassed;
     bypassed = false;
     return was;
+  }
+
+  /** Returns whether the last successful {@link #acquire} found the lock in use. */
+  boolean waited() {
+    return waited;
   }
 
   /** Hands over the connection that holds the lock, if there is one. The caller must close it. */
