@@ -1,17 +1,15 @@
 package dev.rowan.store.apply;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.store.host.ByteRing;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.SequencedMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -20,18 +18,10 @@ import org.jspecify.annotations.Nullable;
  * A size-limited cache of the rows from the last few seconds. The oldest row is evicted first,
  * regardless of how often it is read. This class is thread-safe; a call holds the lock while it
  * copies one row.
- *
- * <p>The encoded rows are stored consecutively in off-heap chunks. On the heap, each row would live
- * just long enough for the garbage collector to promote it to the old generation.
  */
 final class RecentValues {
-  /**
-   * A chunk is reused once this much time has passed since it was last written. This keeps the
-   * cache small when there are few writes.
-   */
+  /** The time after which the memory of a row may be reused, even if the cache isn't full. */
   static final Duration RETENTION = Duration.ofSeconds(5);
-
-  private static final int CHUNKS_MAX = 128;
 
   /**
    * The minimum size that is charged for a row, because tracking a row's location takes about 80
@@ -39,40 +29,17 @@ final class RecentValues {
    */
   private static final int ROW_BYTES_MIN = 256;
 
-  private final int chunkBytes;
+  private final ByteRing ring;
   private final long rowsMax;
   private final LongSupplier nanoTime;
-
-  // The chunks, oldest first. A row's position is its offset in the stream of all bytes ever added
-  // to the cache.
-  @GuardedBy("this")
-  private final List<Chunk> chunks = new ArrayList<>();
-
-  /**
-   * Chunks whose rows have been evicted. They are reused because the garbage collector is slow to
-   * free off-heap memory.
-   */
-  private final List<Chunk> spare = new ArrayList<>();
-
   private final SequencedMap<Long, Slot> locations = new LinkedHashMap<>();
-  private long firstPosition;
-  private long endPosition;
   private long hits;
   private long misses;
 
   private record Slot(long position, int length) {}
 
-  private static final class Chunk {
-    final ByteBuffer bytes;
-    long writtenNanos;
-
-    Chunk(int size) {
-      bytes = ByteBuffer.allocateDirect(size);
-    }
-  }
-
   RecentValues(long bytesMax, LongSupplier nanoTime) {
-    this.chunkBytes = Math.toIntExact(bytesMax / CHUNKS_MAX);
+    this.ring = new ByteRing(bytesMax, RETENTION);
     this.rowsMax = bytesMax / ROW_BYTES_MIN;
     this.nanoTime = nanoTime;
   }
@@ -82,44 +49,25 @@ final class RecentValues {
    * the newest entry.
    */
   void put(long id, KeyValue row) {
-    if (row.getSerializedSize() <= (CHUNKS_MAX - 1L) * chunkBytes) {
+    if (row.getSerializedSize() <= ring.capacity()) {
       append(id, row.toByteArray());
     }
   }
 
   private synchronized void append(long id, byte[] row) {
-    long now = nanoTime.getAsLong();
-    Slot location = new Slot(endPosition, row.length);
-    for (int done = 0, length; done < row.length; done += length) {
-      int offset = (int) (endPosition % chunkBytes);
-      if (offset == 0) {
-        addChunk(now);
-      }
-      length = Math.min(row.length - done, chunkBytes - offset);
-      chunks.getLast().bytes.put(offset, row, done, length);
-      chunks.getLast().writtenNanos = now;
-      endPosition += length;
-    }
+    long start = ring.start();
     locations.remove(id);
-    locations.put(id, location);
+    locations.put(id, new Slot(ring.end(), row.length));
+    ring.append(ByteBuffer.wrap(row), nanoTime.getAsLong());
+    if (ring.start() != start) {
+      Iterator<Slot> oldest = locations.values().iterator();
+      while (oldest.hasNext() && oldest.next().position < ring.start()) {
+        oldest.remove();
+      }
+    }
     if (locations.size() > rowsMax) {
       locations.pollFirstEntry();
     }
-  }
-
-  /** Appends a chunk. Reuses an old chunk if its rows have expired or the cache is full. */
-  @GuardedBy("this")
-  private void addChunk(long now) {
-    while (chunks.size() == CHUNKS_MAX
-        || (!chunks.isEmpty() && now - chunks.getFirst().writtenNanos > RETENTION.toNanos())) {
-      spare.add(chunks.removeFirst());
-      firstPosition += chunkBytes;
-    }
-    Iterator<Slot> oldest = locations.values().iterator();
-    while (oldest.hasNext() && oldest.next().position < firstPosition) {
-      oldest.remove();
-    }
-    chunks.add(spare.isEmpty() ? new Chunk(chunkBytes) : spare.removeLast());
   }
 
   @Nullable KeyValue get(long id) {
@@ -143,14 +91,7 @@ final class RecentValues {
       return null;
     }
     hits++;
-    byte[] row = new byte[location.length];
-    for (int done = 0, length; done < row.length; done += length) {
-      long at = location.position + done - firstPosition;
-      int offset = (int) (at % chunkBytes);
-      length = Math.min(row.length - done, chunkBytes - offset);
-      chunks.get((int) (at / chunkBytes)).bytes.get(offset, row, done, length);
-    }
-    return row;
+    return ring.copy(location.position, location.length);
   }
 
   synchronized void clear() {
@@ -165,8 +106,8 @@ final class RecentValues {
     return misses;
   }
 
-  /** Returns the total size of all chunks in bytes. */
+  /** Returns the size of the off-heap memory in bytes. */
   synchronized long bytes() {
-    return (long) (chunks.size() + spare.size()) * chunkBytes;
+    return ring.allocatedBytes();
   }
 }

@@ -242,7 +242,7 @@ public final class Failover {
     }
   }
 
-  /** Returns the heap that the replay buffer currently uses. */
+  /** Returns the size of the buffered batches, which a replay copies to the heap. */
   public long replayBytes() {
     return buffer == null ? 0 : buffer.bytes();
   }

@@ -1,13 +1,18 @@
 package dev.rowan.store.failover;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.failover.BatchRange;
+import dev.rowan.store.host.ByteRing;
 import dev.rowan.support.Memory;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,8 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A contiguous sequence of the most recent batches that an instance has appended or read, limited
- * by size and age. The rows' keys and values are shared with the caches. Used only by the
- * sequencer's thread.
+ * by size and age. The rows are stored off-heap. Used only by the sequencer's thread.
  */
 final class ReplayBuffer {
   /** The estimated memory usage of a head, or of a row excluding its key and value. */
@@ -28,9 +32,13 @@ final class ReplayBuffer {
   /** The size at which a replay transaction is considered full. */
   private static final long STEP_BYTES = Memory.chunkBytes(4 << 20);
 
+  /** The size of an encoded row's four numbers and two lengths. */
+  private static final int HEADER_BYTES = 4 * Long.BYTES + 2 * Integer.BYTES;
+
+  private final ByteRing ring;
   private final long bytesMax;
   private final long ageMaxNanos;
-  private final Deque<Entry> entries = new ArrayDeque<>();
+  private final Deque<Stored> entries = new ArrayDeque<>();
   private long bytes;
 
   /**
@@ -46,10 +54,15 @@ final class ReplayBuffer {
    *
    * @param millis the time in milliseconds since 1970, which the history needs
    */
-  record Entry(BatchRange span, long bytes, long nanos, long millis) {}
+  record Entry(BatchRange span, long nanos, long millis) {}
+
+  /** An entry whose span omits its rows, which are in a range of the ring's positions. */
+  private record Stored(
+      BatchRange span, long start, long end, long bytes, long nanos, long millis) {}
 
   ReplayBuffer(long bytesMax, Duration ageMax) {
-    this.bytesMax = bytesMax;
+    this.ring = new ByteRing(bytesMax, ageMax);
+    this.bytesMax = ring.capacity();
     this.ageMaxNanos = ageMax.toNanos();
   }
 
@@ -70,14 +83,46 @@ final class ReplayBuffer {
       bytes = 0;
       return;
     }
-    // The rows may be a view of larger objects.
-    var copy = new BatchRange(span.from(), span.heads(), List.copyOf(span.rows()), span.meta());
-    entries.addLast(new Entry(copy, size, nanos, millis));
+    long start = ring.end();
+    span.rows().forEach(row -> write(row, nanos));
+    var rest = new BatchRange(span.from(), span.heads(), List.of(), span.meta());
+    entries.addLast(new Stored(rest, start, ring.end(), size, nanos, millis));
     bytes += size;
     while (!entries.isEmpty()
-        && (bytes > bytesMax || nanos - entries.getFirst().nanos > ageMaxNanos)) {
+        && (bytes > bytesMax
+            || nanos - entries.getFirst().nanos > ageMaxNanos
+            || entries.getFirst().start < ring.start())) {
       bytes -= entries.removeFirst().bytes;
     }
+  }
+
+  private void write(LogRow row, long nanos) {
+    ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+    header.putLong(row.id()).putLong(row.createRevision()).putLong(row.version());
+    header.putLong(row.leaseId()).putInt(row.key().size()).putInt(row.value().size());
+    ring.append(header.flip(), nanos);
+    ring.append(row.key().asReadOnlyByteBuffer(), nanos);
+    ring.append(row.value().asReadOnlyByteBuffer(), nanos);
+  }
+
+  private BatchRange withRows(Stored entry) {
+    List<LogRow> rows = new ArrayList<>();
+    for (long at = entry.start; at < entry.end; ) {
+      ByteBuffer header = ByteBuffer.wrap(ring.copy(at, HEADER_BYTES));
+      long id = header.getLong();
+      long createRevision = header.getLong();
+      long version = header.getLong();
+      long leaseId = header.getLong();
+      ByteString key = read(at + HEADER_BYTES, header.getInt());
+      ByteString value = read(at + HEADER_BYTES + key.size(), header.getInt());
+      rows.add(new LogRow(id, key, value, createRevision, version, leaseId));
+      at += HEADER_BYTES + key.size() + value.size();
+    }
+    return new BatchRange(entry.span.from(), entry.span.heads(), rows, entry.span.meta());
+  }
+
+  private ByteString read(long position, int count) {
+    return UnsafeByteOperations.unsafeWrap(ring.copy(position, count));
   }
 
   /**
@@ -145,24 +190,22 @@ final class ReplayBuffer {
    */
   @Nullable Entry after(Head head) {
     List<BatchRange> spans = new ArrayList<>();
-    Entry first = null;
+    Stored first = null;
     long size = 0;
-    for (Entry entry : entries) {
+    for (Stored entry : entries) {
       if (first != null
           && (size >= STEP_BYTES
               || entry.nanos - first.nanos >= History.TIME_PRECISION.toNanos())) {
         break;
       }
-      BatchRange span = first == null ? entry.span.after(head) : entry.span;
-      if (span != null) {
+      if (first != null || entry.span.after(head) != null) {
+        BatchRange span = withRows(entry);
+        spans.add(first == null ? requireNonNull(span.after(head)) : span);
         first = first == null ? entry : first;
-        spans.add(span);
         size += entry.bytes;
       }
     }
-    return first == null
-        ? null
-        : new Entry(BatchRange.join(spans), size, first.nanos, first.millis);
+    return first == null ? null : new Entry(BatchRange.join(spans), first.nanos, first.millis);
   }
 
   /**
@@ -170,7 +213,8 @@ final class ReplayBuffer {
    */
   List<String> keysAfter(long revision, int keysMax) {
     return entries.stream()
-        .flatMap(entry -> entry.span.rows().stream())
+        .filter(entry -> entry.span.to().revision() > revision)
+        .flatMap(entry -> withRows(entry).rows().stream())
         .filter(row -> row.revision() > revision)
         .map(row -> row.key().toStringUtf8())
         .distinct()

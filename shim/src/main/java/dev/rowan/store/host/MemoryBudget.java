@@ -158,10 +158,7 @@ public record MemoryBudget(
     return CHANGE_BYTES + KEY_COPIES * Math.max(0, keyBytes - SHORT_KEY_BYTES);
   }
 
-  /**
-   * Returns the size limit of the failover replay buffer, which is at most 32 MiB. Most of the
-   * buffered values are shared with the cache.
-   */
+  /** Returns the size limit of the failover replay buffer, which is at most 32 MiB. */
   public long replayBytes() {
     return cacheBytes / 4;
   }

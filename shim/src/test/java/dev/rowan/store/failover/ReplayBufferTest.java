@@ -2,13 +2,19 @@ package dev.rowan.store.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.failover.BatchRange;
+import dev.rowan.harness.Seed;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class ReplayBufferTest {
@@ -41,6 +47,42 @@ class ReplayBufferTest {
     assertThat(positionsAfter(second)).containsExactly(3L, 4L);
     assertThat(positionsAfter(fourth)).containsExactly(5L);
     assertThat(positionsAfter(batches.head())).isEmpty();
+  }
+
+  @Test
+  void rowsAreReplayedUnchangedWhileTheirMemoryIsReused() {
+    Random random = new Random(Seed.get());
+    List<Head> before = new ArrayList<>();
+    List<Batch> added = new ArrayList<>();
+    long nanos = 0;
+    for (int i = 0; i < 2_000; i++) {
+      before.add(batches.head());
+      List<LogRow> rows = new ArrayList<>();
+      for (int sub = 0, count = random.nextInt(4); sub < count; sub++) {
+        long id = RowId.of(batches.head().revision() + 1, sub);
+        ByteString key = randomBytes(random, 1 + random.nextInt(40));
+        ByteString value = randomBytes(random, random.nextBoolean() ? 0 : random.nextInt(1_000));
+        rows.add(new LogRow(id, key, value, random.nextLong(), i + 1, random.nextLong()));
+      }
+      added.add(batches.next(rows));
+      // The pauses make each batch a replay step of its own, and some exceed the age limit.
+      nanos += Duration.ofSeconds(random.nextInt(10) == 0 ? 45 : 1).toNanos();
+      buffer.add(BatchRange.of(before.getLast(), added.getLast()), nanos, 0);
+
+      assertThat(buffer.after(before.getLast())).isNotNull();
+      for (int earlier = Math.max(0, i - 20); earlier <= i; earlier++) {
+        ReplayBuffer.Entry step = buffer.after(before.get(earlier));
+        if (step != null) {
+          assertThat(step.span()).isEqualTo(BatchRange.of(before.get(earlier), added.get(earlier)));
+        }
+      }
+    }
+  }
+
+  private static ByteString randomBytes(Random random, int count) {
+    byte[] bytes = new byte[count];
+    random.nextBytes(bytes);
+    return ByteString.copyFrom(bytes);
   }
 
   @Test
