@@ -32,7 +32,7 @@ final class Rotation {
   boolean continuesWith(long position, long nanos, boolean waited, int instances) {
     boolean paused = lastPosition == 0 || nanos - lastNanos > PostgresNotifier.QUIET.toNanos();
     waits = paused ? 0 : average(waits, waited ? 1 : 0);
-    batches = paused ? 0 : average(batches, position - lastPosition);
+    batches = paused ? 0 : average(batches, (double) (position - lastPosition));
     lastPosition = position;
     lastNanos = nanos;
     return waits >= 0.5 && batches >= instances - 0.5;
