@@ -10,7 +10,6 @@ import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.server.ServerReads.Snapshot;
 import dev.rowan.dialects.sql.RenderedStatement;
-import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -32,7 +31,7 @@ final class PostgresChanges {
    * The first column identifies the part of the union. The meaning of the other columns depends on
    * the part.
    */
-  private static final String CHANGES_SINCE =
+  static final String CHANGES_SINCE =
       """
       WITH since AS (%s), empty AS (SELECT NULL::bytea AS bytes, NULL::text AS text)
       SELECT 0 AS part, since.position, since.revision, since.compact_revision, since.token,
@@ -72,13 +71,8 @@ final class PostgresChanges {
     return (long) rowsMax + RenderedStatement.VALUE_ROWS;
   }
 
-  /**
-   * The result of the statement.
-   *
-   * @param waited whether a statement before the query had to wait for the write lock
-   */
+  /** The result of the statement. */
   record Found(
-      boolean waited,
       Snapshot snapshot,
       boolean synchronous,
       List<LogRow> rows,
@@ -105,47 +99,17 @@ final class PostgresChanges {
     }
   }
 
-  /**
-   * The query for changes, together with any other statements that are sent in the same round trip.
-   */
-  static final class ChangesQuery {
-    private final String sql;
-    private final int resultsBefore;
-
-    /**
-     * @param before statements without parameters to run before the query. The only one that may
-     *     return a row acquires the write lock, and returns whether it had to wait
-     */
-    ChangesQuery(String... before) {
-      sql = String.join("; ", before) + (before.length > 0 ? "; " : "") + CHANGES_SINCE;
-      resultsBefore = before.length;
-    }
-
-    Found find(Connection connection, PostgresSchema schema, Head known, int rowsMax)
-        throws SQLException, LogException {
-      try (PreparedStatement select = connection.prepareStatement(schema.qualify(sql))) {
-        select.setLong(1, known.position());
-        select.setLong(2, RowId.last(known.revision()));
-        select.setLong(3, limit(rowsMax));
-        select.setLong(4, known.position());
-        select.setLong(5, known.position());
-        select.execute();
-        boolean waited = false;
-        for (int i = 0; i < resultsBefore; i++) {
-          try (ResultSet lock = select.getResultSet()) {
-            waited |= lock != null && lock.next() && lock.getBoolean(1);
-          }
-          select.getMoreResults();
-        }
-        try (ResultSet result = select.getResultSet()) {
-          return found(result, known.clusterId(), waited);
-        }
-      }
-    }
+  /** Sets the parameters of {@link #CHANGES_SINCE}, which must be the statement's only ones. */
+  static void bind(PreparedStatement select, Head known, int rowsMax) throws SQLException {
+    select.setLong(1, known.position());
+    select.setLong(2, RowId.last(known.revision()));
+    select.setLong(3, limit(rowsMax));
+    select.setLong(4, known.position());
+    select.setLong(5, known.position());
   }
 
-  private static Found found(ResultSet result, long clusterId, boolean waited)
-      throws SQLException, LogException {
+  /** Reads the result of {@link #CHANGES_SINCE}. */
+  static Found read(ResultSet result, long clusterId) throws SQLException, LogException {
     Snapshot snapshot = null;
     boolean synchronous = false;
     List<LogRow> rows = new ArrayList<>();
@@ -166,7 +130,7 @@ final class PostgresChanges {
     if (snapshot == null) {
       throw PostgresReads.noHead();
     }
-    return new Found(waited, snapshot, synchronous, rows, meta, heads);
+    return new Found(snapshot, synchronous, rows, meta, heads);
   }
 
   private static LogRow row(ResultSet result) throws SQLException {

@@ -46,8 +46,6 @@ final class PostgresReads extends ServerReads {
           + " LOCK TABLE {store}, {head}, {log}, {meta} IN ACCESS SHARE MODE; "
           + PostgresDatabase.NO_LIMITS_IN_TRANSACTION;
 
-  private static final PostgresChanges.ChangesQuery CHANGES = new PostgresChanges.ChangesQuery();
-
   private final PostgresSchema schema;
 
   /** Whether the server had synchronous standbys at the time of the last read. */
@@ -106,7 +104,14 @@ final class PostgresReads extends ServerReads {
   protected Changes changesSince(
       Connection connection, Head known, int rowsMax, @Nullable Consumer<LogRow> overflow)
       throws SQLException, LogException {
-    PostgresChanges.Found found = CHANGES.find(connection, schema, known, rowsMax);
+    PostgresChanges.Found found;
+    try (PreparedStatement select =
+        connection.prepareStatement(schema.qualify(PostgresChanges.CHANGES_SINCE))) {
+      PostgresChanges.bind(select, known, rowsMax);
+      try (ResultSet result = select.executeQuery()) {
+        found = PostgresChanges.read(result, known.clusterId());
+      }
+    }
     Changes page = page(found, known, rowsMax);
     return page != null
         ? page

@@ -4,6 +4,8 @@ import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.SharedLog;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -36,7 +38,7 @@ final class PostgresWriteLock {
 
   private final PostgresConnections connections;
   private final PostgresSchema schema;
-  private final PostgresChanges.ChangesQuery lockQuery;
+  private final String lockQuery;
   private @Nullable Connection held;
   private boolean waited;
   private boolean bypassed;
@@ -49,7 +51,8 @@ final class PostgresWriteLock {
     this.schema = schema;
     // At READ COMMITTED, the query sees everything that was committed before the lock was granted.
     this.lockQuery =
-        new PostgresChanges.ChangesQuery(
+        String.join(
+            "; ",
             "SET TRANSACTION ISOLATION LEVEL READ COMMITTED",
             "SET LOCAL lock_timeout = " + SharedLog.WRITE_LOCK_WAIT_MAX.toMillis(),
             "SET LOCAL idle_in_transaction_session_timeout = " + HELD_MAX.toMillis(),
@@ -63,7 +66,8 @@ final class PostgresWriteLock {
             "SELECT NOT pg_try_advisory_xact_lock(%1$s), pg_advisory_xact_lock(%1$s)"
                 .formatted(schema.writeLock()),
             // Reset the lock timeout, so that the append itself runs with the usual one.
-            "SET LOCAL lock_timeout TO DEFAULT");
+            "SET LOCAL lock_timeout TO DEFAULT",
+            PostgresChanges.CHANGES_SINCE);
   }
 
   /**
@@ -75,8 +79,7 @@ final class PostgresWriteLock {
       Connection connection = connections.take("acquiring the write lock in");
       held = connection;
       connection.setAutoCommit(false);
-      PostgresChanges.Found found = lockQuery.find(connection, schema, known, rowsMax);
-      waited = found.waited();
+      PostgresChanges.Found found = lockAndRead(connection, known, rowsMax);
       waitFailed = false;
       futileWaits = 0;
       return found;
@@ -86,6 +89,30 @@ final class PostgresWriteLock {
     } catch (LogException e) {
       return proceedWithoutLock(e);
     }
+  }
+
+  private PostgresChanges.Found lockAndRead(Connection connection, Head known, int rowsMax)
+      throws SQLException, LogException {
+    try (PreparedStatement select = connection.prepareStatement(schema.qualify(lockQuery))) {
+      PostgresChanges.bind(select, known, rowsMax);
+      select.execute();
+      try (ResultSet lock = nextQueryResult(select)) {
+        waited = lock.next() && lock.getBoolean(1);
+      }
+      try (ResultSet changes = nextQueryResult(select)) {
+        return PostgresChanges.read(changes, known.clusterId());
+      }
+    }
+  }
+
+  /** Advances to the next result that has rows, skipping the results of SET statements. */
+  private static ResultSet nextQueryResult(PreparedStatement select) throws SQLException {
+    while (!select.getMoreResults()) {
+      if (select.getUpdateCount() == -1) {
+        throw new SQLException("the server returned too few results");
+      }
+    }
+    return select.getResultSet();
   }
 
   private PostgresChanges.@Nullable Found proceedWithoutLock(LogException e) {
