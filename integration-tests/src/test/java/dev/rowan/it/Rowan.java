@@ -98,10 +98,15 @@ public final class Rowan {
 
   /** Starts an {@link #OPTIMISED} server on a database, and waits until it is ready. */
   public static Server optimised(String endpoint, String... flags) {
-    Path directory = Server.newDirectory("rowan-optimised");
+    return withJvmOptions(OPTIMISED, endpoint, flags);
+  }
+
+  /** Starts a server with additional JVM options on a database, and waits until it is ready. */
+  public static Server withJvmOptions(List<String> jvm, String endpoint, String... flags) {
+    Path directory = Server.newDirectory("rowan-jvm");
     int port = Ports.free();
-    ServerProcess process = launch(OPTIMISED, directory, port, endpoint, flags);
-    return new Server("rowan-optimised", process.awaitReady(), port, directory);
+    ServerProcess process = launch(jvm, directory, port, endpoint, flags);
+    return new Server("rowan-jvm", process.awaitReady(), port, directory);
   }
 
   /** Returns the endpoint of a new SQLite file. */

@@ -1,10 +1,26 @@
 package dev.rowan.support;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
+import java.lang.management.ManagementFactory;
+
 /** Limits that depend on this process's heap size, shared by all modules. */
 public final class Memory {
   public static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
 
   private Memory() {}
+
+  /** Returns the JVM's limit for direct buffers, which defaults to the heap size. */
+  public static long directBytesMax() {
+    try {
+      var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+      long bytes =
+          jvm == null ? 0 : Long.parseLong(jvm.getVMOption("MaxDirectMemorySize").getValue());
+      return bytes > 0 ? bytes : HEAP_BYTES;
+    } catch (IllegalArgumentException _) {
+      // An application may embed Rowan in a JVM other than HotSpot.
+      return HEAP_BYTES;
+    }
+  }
 
   /** Returns whether the launcher has chosen the small memory profile. */
   public static boolean isSmallProfile() {

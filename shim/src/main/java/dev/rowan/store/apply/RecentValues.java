@@ -106,7 +106,7 @@ final class RecentValues {
     return misses;
   }
 
-  /** Returns the size of the off-heap memory in bytes. */
+  /** Returns the memory that has been allocated for rows, in bytes. */
   synchronized long bytes() {
     return ring.allocatedBytes();
   }

@@ -84,7 +84,7 @@ public final class StoreState {
     IndexLoader.Loaded loaded = IndexLoader.load(log, null, loader, host);
     attach(loaded.index().view(), meta.leases());
     meta.commit();
-    // The heap must have room for a replay buffer's meta rows, and for the rows that it replays.
+    // A replay buffer's rows are usually off-heap, but meta rows on the heap can fill it too.
     long replayBytes = log.local() ? 0 : host.memory().replayBytes();
     values.responses().shareWithIndex(() -> loaded.index().view().heapBytesInUse() + replayBytes);
     return new StoreState(loaded.index(), values, loader, loaded.head());

@@ -1,5 +1,6 @@
 package dev.rowan.store.host;
 
+import dev.rowan.support.Memory;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,8 +33,8 @@ public final class ByteRing {
     final ByteBuffer bytes;
     long writtenNanos;
 
-    Chunk(int size) {
-      bytes = ByteBuffer.allocateDirect(size);
+    Chunk(ByteBuffer bytes) {
+      this.bytes = bytes;
     }
   }
 
@@ -82,7 +83,17 @@ public final class ByteRing {
       spare.add(chunks.removeFirst());
       start += chunkBytes;
     }
-    chunks.add(spare.isEmpty() ? new Chunk(chunkBytes) : spare.removeLast());
+    chunks.add(spare.isEmpty() ? new Chunk(allocate()) : spare.removeLast());
+  }
+
+  /**
+   * Uses the heap if the ring could take more than an eighth of the direct memory, which the
+   * network needs. That happens only if the JVM's direct memory limit is lower than its default.
+   */
+  private ByteBuffer allocate() {
+    return capacity() <= Memory.directBytesMax() / 8
+        ? ByteBuffer.allocateDirect(chunkBytes)
+        : ByteBuffer.allocate(chunkBytes);
   }
 
   /** Copies bytes to the heap. They must lie between {@link #start} and {@link #end}. */
