@@ -9,6 +9,7 @@ import dev.rowan.it.Client;
 import dev.rowan.it.ManyKeys;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import java.util.List;
@@ -30,10 +31,19 @@ final class JvmMemoryIT {
     return backend.equals("sqlite") ? Rowan.newFile() : PostgresServer.shared().newDatabase();
   }
 
-  /** Returns a put of a unique key. The keys of consecutive numbers are far apart. */
+  /** Returns a unique key. The keys of consecutive numbers are far apart. */
+  private static ByteString key(int number) {
+    return ByteString.copyFromUtf8("/k/%08x".formatted(Integer.reverse(number)));
+  }
+
   private static PutRequest.Builder put(int number) {
-    return PutRequest.newBuilder()
-        .setKey(ByteString.copyFromUtf8("/k/%08x".formatted(Integer.reverse(number))));
+    return PutRequest.newBuilder().setKey(key(number));
+  }
+
+  private static long count(Server server) {
+    try (Client client = server.client()) {
+      return client.kv().range(COUNT).getCount();
+    }
   }
 
   @ParameterizedTest
@@ -47,7 +57,28 @@ final class JvmMemoryIT {
         var _ = client.kv().put(put(i).setValue(value).build());
       }
 
-      assertThat(client.kv().range(COUNT).getCount()).isEqualTo(200);
+      assertThat(count(server)).isEqualTo(200);
+    }
+  }
+
+  /** The second instance reads the keys from the log, and the third loads them at startup. */
+  @Test
+  void leasedKeysThatFitInTheHeapOnlyOnceAreStored() {
+    int keys = 85_000;
+    ByteString suffix = ByteString.copyFrom(new byte[600]);
+    String database = PostgresServer.shared().newDatabase();
+    try (Server first = Rowan.overWithHeap(database, 128, ManyKeys.FLAG);
+        Server second = Rowan.overWithHeap(database, 128);
+        Client client = first.client()) {
+      var lease = LeaseGrantRequest.newBuilder().setID(7).setTTL(3600).build();
+      var _ = client.lease().leaseGrant(lease);
+
+      ManyKeys.put(
+          client, keys, i -> PutRequest.newBuilder().setKey(key(i).concat(suffix)).setLease(7));
+
+      try (Server third = Rowan.overWithHeap(database, 128)) {
+        assertThat(List.of(first, second, third)).allMatch(server -> count(server) == keys);
+      }
     }
   }
 
@@ -61,9 +92,8 @@ final class JvmMemoryIT {
       ManyKeys.put(client, keys, JvmMemoryIT::put);
     }
 
-    try (Server server = Rowan.overWithHeap(file, 128);
-        Client client = server.client()) {
-      assertThat(client.kv().range(COUNT).getCount()).isEqualTo(keys);
+    try (Server server = Rowan.overWithHeap(file, 128)) {
+      assertThat(count(server)).isEqualTo(keys);
     }
   }
 }

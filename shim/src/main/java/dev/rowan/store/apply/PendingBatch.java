@@ -157,7 +157,7 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
     }
     long id = nextId();
     KeyEntry entry = index.put(key, id, leaseId, value.size());
-    leases.attach(leaseId, keyBytes);
+    leases.attach(leaseId, entry.key());
     KeyValue kv =
         KeyValue.newBuilder()
             .setKey(keyBytes)

@@ -98,7 +98,7 @@ public final class StoreState {
         all.to(),
         (entry, id) -> {
           if (entry.leaseId() != 0) {
-            leases.attach(entry.leaseId(), ByteString.copyFrom(entry.key()));
+            leases.attach(entry.leaseId(), entry.key());
           }
           return true;
         });

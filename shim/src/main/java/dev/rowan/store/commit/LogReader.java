@@ -282,7 +282,7 @@ final class LogReader {
     for (LogRow row : unattached) {
       KeyEntry entry = state.index().get(row.key().toByteArray());
       if (entry != null && entry.id() == row.id()) {
-        state.meta().leases().attach(row.leaseId(), row.key());
+        state.meta().leases().attach(row.leaseId(), entry.key());
       }
     }
     state.meta().commit();
@@ -300,7 +300,7 @@ final class LogReader {
         .index()
         .load(
             key, row.id(), row.createRevision(), row.version(), row.leaseId(), row.value().size());
-    state.meta().leases().attach(row.leaseId(), row.key());
+    state.meta().leases().attach(row.leaseId(), before == null ? key : before.key());
     boolean created = row.createRevision() == row.revision();
     return new Change(row.id(), Change.keyValue(row), created ? 0 : previousId);
   }

@@ -55,8 +55,8 @@ public record MemoryBudget(
   private static final long SHORT_KEY_BYTES = 24;
 
   /**
-   * The number of copies of a changed key that can exist at once: in the index, in its lease, in
-   * the batch, and in the growing buffers of a database driver.
+   * The number of copies of a changed key that can exist at once: in the index, in the batch, and
+   * in the growing buffers of a database driver.
    */
   private static final long KEY_COPIES = 8;
 

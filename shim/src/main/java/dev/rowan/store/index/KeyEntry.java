@@ -183,14 +183,14 @@ public final class KeyEntry {
   }
 
   /**
-   * Returns the estimated heap usage of this key, in bytes. A lease stores its own copy of each
-   * attached key, which takes about as much memory as the entry. A live key is charged for its
-   * tombstone in advance, so that a deletion never raises the estimate.
+   * Returns the estimated heap usage of this key, in bytes. A leased key is charged twice. That
+   * covers its element in the lease's set, and is generous for long keys. A live key is charged for
+   * its tombstone in advance, so that a deletion never raises the estimate.
    */
   long heapBytes() {
-    long copies = leaseId == 0 ? 1 : 2;
+    long charges = leaseId == 0 ? 1 : 2;
     long olderRows = deleted() ? count : count + 1;
-    return copies * (ENTRY_HEAP_BYTES + key.length) + olderRows * OLDER_ROW_HEAP_BYTES;
+    return charges * (ENTRY_HEAP_BYTES + key.length) + olderRows * OLDER_ROW_HEAP_BYTES;
   }
 
   private long oldestBytes(int changes) {

@@ -2,6 +2,7 @@ package dev.rowan.store.lease;
 
 import com.google.common.annotations.VisibleForTesting;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.base.etcd.EtcdError;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -184,10 +185,16 @@ public final class Lessor {
   /**
    * Attaches a key to a lease. Does nothing if the lease doesn't exist, or if the id is 0, which
    * means no lease.
+   *
+   * @param indexKey the index's own array, which the lease shares so that the key is stored once
    */
-  public void attach(long leaseId, ByteString key) {
+  public void attach(long leaseId, byte[] indexKey) {
     Lease lease = leases.get(leaseId);
-    if (lease != null && lease.add(key)) {
+    if (lease == null) {
+      return;
+    }
+    ByteString key = UnsafeByteOperations.unsafeWrap(indexKey);
+    if (lease.add(key)) {
       undo.push(() -> lease.remove(key));
     }
   }

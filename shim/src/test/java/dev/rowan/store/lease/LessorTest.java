@@ -38,7 +38,7 @@ final class LessorTest {
   @Test
   void rollbackRestoresTheTtlAndExpiryTime() {
     Lease lease = granted(10);
-    leases.attach(1, KEY);
+    leases.attach(1, KEY.toByteArray());
     leases.commit();
     leases.set(1, 100);
     advanceClock(10);
@@ -144,9 +144,9 @@ final class LessorTest {
   @Test
   void keysAreAttachedOnlyToExistingLeases() {
     Lease lease = granted(10);
-    leases.attach(1, KEY);
-    leases.attach(0, KEY);
-    leases.attach(2, KEY);
+    leases.attach(1, KEY.toByteArray());
+    leases.attach(0, KEY.toByteArray());
+    leases.attach(2, KEY.toByteArray());
     assertThat(lease.keys()).containsExactly(KEY);
 
     leases.detach(1, KEY);
@@ -156,11 +156,11 @@ final class LessorTest {
   @Test
   void rollbackUndoesAllChangesSinceLastCommit() {
     Lease lease = granted(10);
-    leases.attach(1, KEY);
+    leases.attach(1, KEY.toByteArray());
     leases.commit();
 
     leases.detach(1, KEY);
-    leases.attach(1, ByteString.copyFromUtf8("other"));
+    leases.attach(1, ByteString.copyFromUtf8("other").toByteArray());
     leases.remove(lease);
     leases.grant(2, 10, 0);
     leases.rollback();
