@@ -34,18 +34,20 @@ public final class Rowan {
    */
   public static Server withHeap(int megabytes, String... flags) {
     Path directory = Server.newDirectory("rowan-heap");
-    return withHeap(megabytes, directory, "sqlite://" + directory.resolve("rowan.db"), flags);
+    return withJvmOptions(
+        heap(megabytes), directory, "sqlite://" + directory.resolve("rowan.db"), flags);
   }
 
   /** Starts a server with the given heap size in MiB on a database, and waits until it is ready. */
   public static Server overWithHeap(String endpoint, int megabytes, String... flags) {
-    return withHeap(megabytes, Server.newDirectory("rowan-heap"), endpoint, flags);
+    return withJvmOptions(heap(megabytes), endpoint, flags);
   }
 
-  private static Server withHeap(int megabytes, Path directory, String endpoint, String... flags) {
+  private static Server withJvmOptions(
+      List<String> jvm, Path directory, String endpoint, String... flags) {
     int port = Ports.free();
-    ServerProcess process = launch(heap(megabytes), directory, port, endpoint, flags);
-    return new Server("rowan-heap", process.awaitReady(), port, directory);
+    ServerProcess process = launch(jvm, directory, port, endpoint, flags);
+    return new Server("rowan-jvm", process.awaitReady(), port, directory);
   }
 
   private static List<String> heap(int megabytes) {
@@ -103,10 +105,7 @@ public final class Rowan {
 
   /** Starts a server with additional JVM options on a database, and waits until it is ready. */
   public static Server withJvmOptions(List<String> jvm, String endpoint, String... flags) {
-    Path directory = Server.newDirectory("rowan-jvm");
-    int port = Ports.free();
-    ServerProcess process = launch(jvm, directory, port, endpoint, flags);
-    return new Server("rowan-jvm", process.awaitReady(), port, directory);
+    return withJvmOptions(jvm, Server.newDirectory("rowan-jvm"), endpoint, flags);
   }
 
   /** Returns the endpoint of a new SQLite file. */
