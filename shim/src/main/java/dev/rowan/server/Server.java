@@ -36,6 +36,7 @@ import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.support.CloseStack;
+import dev.rowan.support.Memory;
 import dev.rowan.telemetry.metrics.HealthMetrics;
 import dev.rowan.telemetry.metrics.Metrics;
 import dev.rowan.telemetry.tracing.Tracing;
@@ -146,6 +147,7 @@ public final class Server implements AutoCloseable {
     var certificates = new Certificates(config, quorum == null ? null : quorum.tls(), host.clock());
     certificates.register(metrics.registry());
     threads.execute(certificates::warn);
+    threads.execute(Server::warnIfDirectMemoryIsScarce);
     Mode mode = mode(config, quorum);
     Store store = new StartContext(config, host, starting, stopRequested).start(mode, parts);
     store.suspendLeaseExpiry();
@@ -245,6 +247,19 @@ public final class Server implements AutoCloseable {
           .log(
               "the store exceeds its quota, so puts will fail. Unless a compaction frees "
                   + "enough space, raise --quota-backend-bytes or ETCD_QUOTA_BACKEND_BYTES");
+    }
+  }
+
+  /** Warns if connections can exhaust the direct memory, since they may buffer half a heap. */
+  private static void warnIfDirectMemoryIsScarce() {
+    long directBytes = Memory.directBytesMax();
+    if (directBytes < Memory.HEAP_BYTES / 2) {
+      LOG.atWarn()
+          .addKeyValue("directBytes", directBytes)
+          .addKeyValue("heapBytes", Memory.HEAP_BYTES)
+          .log(
+              "the direct memory limit is low, so large requests and responses may fail. Set "
+                  + "-XX:MaxDirectMemorySize to the heap size, or remove that option");
     }
   }
 

@@ -1,17 +1,28 @@
 package dev.rowan.it.hostile;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.ManyKeys;
 import dev.rowan.it.Rowan;
+import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
+import dev.rowan.it.StreamSession.Received;
+import dev.rowan.it.WatchSession;
+import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
+import dev.rowan.proto.etcdserverpb.RequestOp;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
+import io.grpc.StatusRuntimeException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,6 +38,10 @@ final class JvmMemoryIT {
           .setCountOnly(true)
           .build();
 
+  private static final List<String> LITTLE_DIRECT_MEMORY =
+      List.of("-Xmx512m", "-XX:MaxDirectMemorySize=10m");
+  private static final int LARGE_VALUES = 200;
+
   private static String newDatabase(String backend) {
     return backend.equals("sqlite") ? Rowan.newFile() : PostgresServer.shared().newDatabase();
   }
@@ -40,6 +55,14 @@ final class JvmMemoryIT {
     return PutRequest.newBuilder().setKey(key(number));
   }
 
+  /** Writes four times as much as fits in {@link #LITTLE_DIRECT_MEMORY}. */
+  private static void putLargeValues(Client client) {
+    ByteString value = ByteString.copyFrom(new byte[200_000]);
+    for (int i = 0; i < LARGE_VALUES; i++) {
+      var _ = client.kv().put(put(i).setValue(value).build());
+    }
+  }
+
   private static long count(Server server) {
     try (Client client = server.client()) {
       return client.kv().range(COUNT).getCount();
@@ -49,15 +72,63 @@ final class JvmMemoryIT {
   @ParameterizedTest
   @ValueSource(strings = {"sqlite", "postgres"})
   void burstOfWritesThatExceedsTheDirectMemoryLimitSucceeds(String backend) {
-    List<String> jvm = List.of("-Xmx512m", "-XX:MaxDirectMemorySize=10m");
-    ByteString value = ByteString.copyFrom(new byte[200_000]);
-    try (Server server = Rowan.withJvmOptions(jvm, newDatabase(backend));
+    try (Server server = Rowan.withJvmOptions(LITTLE_DIRECT_MEMORY, newDatabase(backend));
         Client client = server.client()) {
-      for (int i = 0; i < 200; i++) {
-        var _ = client.kv().put(put(i).setValue(value).build());
-      }
+      putLargeValues(client);
 
-      assertThat(count(server)).isEqualTo(200);
+      assertThat(count(server)).isEqualTo(LARGE_VALUES);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sqlite", "postgres"})
+  void responseThatExceedsTheDirectMemoryLimitFailsOnlyItsCall(String backend) {
+    try (Server server = Rowan.withJvmOptions(LITTLE_DIRECT_MEMORY, newDatabase(backend));
+        Client client = server.client()) {
+      putLargeValues(client);
+      RangeRequest list = COUNT.toBuilder().setCountOnly(false).build();
+      TxnRequest putAndList =
+          TxnRequest.newBuilder()
+              .addSuccess(RequestOp.newBuilder().setRequestPut(put(LARGE_VALUES)))
+              .addSuccess(RequestOp.newBuilder().setRequestRange(list))
+              .build();
+
+      assertThatThrownBy(() -> client.kv().range(list)).isInstanceOf(StatusRuntimeException.class);
+      assertThatThrownBy(() -> client.kv().txn(putAndList))
+          .isInstanceOf(StatusRuntimeException.class);
+
+      var _ = client.kv().put(put(LARGE_VALUES + 1).build());
+      assertThat(count(server)).isEqualTo(LARGE_VALUES + 2);
+      assertThat(server.process().log())
+          .contains("the direct memory limit is low", "not enough memory to send a response");
+    }
+  }
+
+  @Test
+  void revisionThatExceedsTheDirectMemoryLimitEndsOnlyItsWatch() {
+    int metricsPort = Ports.free();
+    String metrics = "--listen-metrics-urls=http://127.0.0.1:" + metricsPort;
+    var all =
+        WatchCreateRequest.newBuilder().setKey(COUNT.getKey()).setRangeEnd(COUNT.getRangeEnd());
+    try (Server server = Rowan.withJvmOptions(LITTLE_DIRECT_MEMORY, Rowan.newFile(), metrics);
+        Client client = server.client();
+        Client other = server.client();
+        WatchSession withValues = other.watch();
+        WatchSession withoutValues = client.watch()) {
+      putLargeValues(client);
+      withoutValues.create(all);
+      withValues.create(all.setPrevKv(true));
+      assertThat(List.of(withValues, withoutValues)).allMatch(it -> it.response().getCreated());
+
+      var delete =
+          DeleteRangeRequest.newBuilder().setKey(COUNT.getKey()).setRangeEnd(COUNT.getRangeEnd());
+      var _ = client.kv().deleteRange(delete.build());
+
+      assertThat(withValues.next()).isNotInstanceOf(Received.Response.class);
+      assertThat(withoutValues.response().getEventsCount()).isEqualTo(LARGE_VALUES);
+      await().until(() -> Scrape.of(metricsPort).value("rowan_watchers") == 1);
+      var _ = client.kv().put(put(0).build());
+      assertThat(withoutValues.response().getEventsCount()).isEqualTo(1);
     }
   }
 

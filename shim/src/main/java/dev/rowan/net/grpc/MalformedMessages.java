@@ -1,8 +1,6 @@
 package dev.rowan.net.grpc;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.grpc.ForwardingServerCall;
-import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.ServerCall;
@@ -63,65 +61,21 @@ final class MalformedMessages {
         rejecting(method.getServerCallHandler()));
   }
 
+  /** The cast is safe because only the request types differ, and a call never handles requests. */
+  @SuppressWarnings("unchecked")
   private static <Q, R> ServerCallHandler<Object, R> rejecting(ServerCallHandler<Q, R> handler) {
     return (call, headers) -> {
-      Rejectable<Q, R> rejectable = new Rejectable<>(call);
-      return new Rejecting<>(rejectable, handler.startCall(rejectable, headers));
+      var abortable = new AbortableCall<>((ServerCall<Q, R>) (ServerCall<?, R>) call);
+      return new Rejecting<>(abortable, handler.startCall(abortable, headers));
     };
   }
 
-  /**
-   * Wraps a call so that the service sees it as cancelled after a malformed message was rejected.
-   */
-  private static final class Rejectable<Q, R>
-      extends ForwardingServerCall.SimpleForwardingServerCall<Q, R> {
-    private volatile boolean rejected;
-
-    /**
-     * The cast is safe because only the request types differ, and a call never handles requests.
-     */
-    @SuppressWarnings("unchecked")
-    Rejectable(ServerCall<Object, R> call) {
-      super((ServerCall<Q, R>) (ServerCall<?, R>) call);
-    }
-
-    void reject(Status answer) {
-      rejected = true;
-      delegate().close(answer, new Metadata());
-    }
-
-    @Override
-    public boolean isCancelled() {
-      return rejected || super.isCancelled();
-    }
-
-    @Override
-    public void sendHeaders(Metadata headers) {
-      if (!rejected) {
-        super.sendHeaders(headers);
-      }
-    }
-
-    @Override
-    public void sendMessage(R message) {
-      if (!rejected) {
-        super.sendMessage(message);
-      }
-    }
-
-    @Override
-    public void close(Status status, Metadata trailers) {
-      if (!rejected) {
-        super.close(status, trailers);
-      }
-    }
-  }
-
   private static final class Rejecting<Q> extends ServerCall.Listener<Object> {
-    private final Rejectable<Q, ?> call;
+    private final AbortableCall<Q, ?> call;
     private final ServerCall.Listener<Q> listener;
+    private boolean cancelled;
 
-    Rejecting(Rejectable<Q, ?> call, ServerCall.Listener<Q> listener) {
+    Rejecting(AbortableCall<Q, ?> call, ServerCall.Listener<Q> listener) {
       this.call = call;
       this.listener = listener;
     }
@@ -130,37 +84,41 @@ final class MalformedMessages {
     @SuppressWarnings("unchecked")
     public void onMessage(Object message) {
       if (message instanceof Malformed malformed) {
-        call.reject(malformed.answer());
-        listener.onCancel();
-      } else if (!call.rejected) {
+        call.abort(malformed.answer());
+        onCancel();
+      } else if (!call.isAborted()) {
         listener.onMessage((Q) message);
       }
     }
 
     @Override
     public void onHalfClose() {
-      if (!call.rejected) {
+      if (!call.isAborted()) {
         listener.onHalfClose();
       }
     }
 
     @Override
     public void onCancel() {
-      if (!call.rejected) {
+      if (!cancelled) {
+        cancelled = true;
         listener.onCancel();
       }
     }
 
+    /** gRPC also reports an aborted call as complete, but its service must clean up. */
     @Override
     public void onComplete() {
-      if (!call.rejected) {
+      if (call.isClosedByService() && !cancelled) {
         listener.onComplete();
+      } else {
+        onCancel();
       }
     }
 
     @Override
     public void onReady() {
-      if (!call.rejected) {
+      if (!call.isAborted()) {
         listener.onReady();
       }
     }
