@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.awaitility.core.ConditionFactory;
 
 /**
  * A file system of a few megabytes. A ballast file occupies part of it until {@link #makeRoom} is
@@ -72,7 +73,7 @@ public record SmallDisk(Path directory) implements AutoCloseable {
 
   /** Shrinks the disk to the space in use, so that even a large disk becomes full immediately. */
   public void shrinkToFit() {
-    await()
+    retry()
         .until(() -> {
           FileStore store = Files.getFileStore(directory);
           // The remount is retried, because the kernel refuses it if a file has grown since the
@@ -82,7 +83,12 @@ public record SmallDisk(Path directory) implements AutoCloseable {
   }
 
   public void resize(int megabytes) {
-    await().until(() -> remount((long) megabytes << 20));
+    retry().until(() -> remount((long) megabytes << 20));
+  }
+
+  /** By default, Awaitility would rethrow the uncaught exceptions of tests that run in parallel. */
+  private static ConditionFactory retry() {
+    return await().dontCatchUncaughtExceptions();
   }
 
   private boolean remount(long bytes) throws IOException {
