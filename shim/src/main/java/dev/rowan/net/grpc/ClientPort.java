@@ -67,7 +67,7 @@ public final class ClientPort implements AutoCloseable {
   private final ServedMethods methods = new ServedMethods();
   private final HeldConnections held = new HeldConnections();
   private final ConnectionLimit connections = ConnectionLimit.ofProcess();
-  private final ConnectionMemory.Limit memory = ConnectionMemory.Limit.ofProcess();
+  private final ConnectionMemory.Limit memory;
   private final List<Server> servers = new ArrayList<>();
   private final List<HttpListener> httpListeners = new ArrayList<>();
   private final List<ListenAddress> sockets = new ArrayList<>();
@@ -85,6 +85,16 @@ public final class ClientPort implements AutoCloseable {
    * @param http the handlers for all requests other than gRPC
    */
   public ClientPort(PortConfig config, EventLoops loops, CallTracers tracers, HttpHandlers http) {
+    this(config, loops, tracers, http, ConnectionMemory.Limit.ofProcess());
+  }
+
+  ClientPort(
+      PortConfig config,
+      EventLoops loops,
+      CallTracers tracers,
+      HttpHandlers http,
+      ConnectionMemory.Limit memory) {
+    this.memory = memory;
     this.config = config;
     this.loops = loops;
     this.tracers = tracers;

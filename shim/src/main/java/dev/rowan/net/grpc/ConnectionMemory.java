@@ -119,6 +119,18 @@ final class ConnectionMemory {
   }
 
   /**
+   * Adds a response frame to the usage. gRPC may pass it on while its response still counts as
+   * pending, so the bytes are moved rather than counted twice.
+   */
+  void addResponseFrame(int frameBytes) {
+    long pending = pendingResponseBytes.getAndUpdate(was -> Math.max(0, was - frameBytes));
+    if (pending > 0) {
+      limit.changed(-Math.min(pending, frameBytes));
+    }
+    add(frameBytes);
+  }
+
+  /**
    * Returns whether the connection is being forcibly closed, so that further work for it would be
    * wasted. May be called from any thread.
    */

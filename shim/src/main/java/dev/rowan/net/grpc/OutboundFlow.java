@@ -31,7 +31,7 @@ final class OutboundFlow implements Http2RemoteFlowController {
     boolean counted =
         bytes >= ConnectionMemory.LARGE_BYTES || (bytes > 0 && flow.hasFlowControlled(stream));
     if (counted) {
-      memory.add(bytes);
+      memory.addResponseFrame(bytes);
     }
     flow.addFlowControlled(stream, counted ? new Counted(frame, memory) : frame);
   }

@@ -9,6 +9,8 @@ import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.PutResponse;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
+import dev.rowan.proto.etcdserverpb.RangeResponse;
+import dev.rowan.proto.etcdserverpb.RangeStreamResponse;
 import dev.rowan.proto.etcdserverpb.WatchGrpc;
 import dev.rowan.proto.etcdserverpb.WatchRequest;
 import dev.rowan.proto.etcdserverpb.WatchResponse;
@@ -43,6 +45,7 @@ class ClientPortTest {
   private static final Limits LIMITS = new Limits(128, 1_572_864, Integer.MAX_VALUE);
   private static final Keepalive KEEPALIVE =
       new Keepalive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(20));
+  private static final int CONNECTION_BYTES_MAX = 6 << 20;
   private static final URI ANY_PORT = URI.create("http://127.0.0.1:0");
 
   private final Metrics metrics = new Metrics("test");
@@ -119,6 +122,28 @@ class ClientPortTest {
                   + " vs. 2097152)");
       assertThat(kv.put(put(2_000_000)).getHeader().getRevision()).isEqualTo(2_000_000);
     }
+  }
+
+  @Test
+  void responseThatFitsInMemoryOnlyOnceIsDelivered() {
+    int bytes = CONNECTION_BYTES_MAX * 5 / 8;
+
+    assertThat(streamValueOf(bytes).getKvs(0).getValue().size()).isEqualTo(bytes);
+  }
+
+  @Test
+  void responseThatExceedsMemoryLimitClosesItsConnection() {
+    assertThatThrownBy(() -> streamValueOf(CONNECTION_BYTES_MAX + 1))
+        .extracting(e -> Status.fromThrowable(e).getCode())
+        .isEqualTo(Status.Code.UNAVAILABLE);
+  }
+
+  private RangeResponse streamValueOf(int bytes) {
+    return KVGrpc.newBlockingStub(channel(port.urls().getFirst()))
+        .withMaxInboundMessageSize(Integer.MAX_VALUE)
+        .rangeStream(RangeRequest.newBuilder().setLimit(bytes).build())
+        .next()
+        .getRangeResponse();
   }
 
   @Test
@@ -215,7 +240,8 @@ class ClientPortTest {
                 List.of(urls), List.of(), null, LIMITS, KEEPALIVE, ClientPort.DETECTION_TIMEOUT),
             loops,
             metrics.rpc(),
-            (ChannelPipeline connection) -> {});
+            (ChannelPipeline connection) -> {},
+            new ConnectionMemory.Limit(CONNECTION_BYTES_MAX));
     opened.listen();
     return opened;
   }
@@ -237,12 +263,25 @@ class ClientPortTest {
     return watch.build();
   }
 
-  /** A KV service that responds to each put with a revision equal to the size of the value. */
+  /**
+   * A KV service that responds to each put with a revision equal to the size of the value, and to
+   * each range stream with a value whose size is the request's limit.
+   */
   private static final class Sizes extends KVGrpc.KVImplBase {
     @Override
     public void put(PutRequest request, StreamObserver<PutResponse> replies) {
       var reply = PutResponse.newBuilder();
       reply.getHeaderBuilder().setRevision(request.getValue().size());
+      replies.onNext(reply.build());
+      replies.onCompleted();
+    }
+
+    /** A stream's headers are flushed, so gRPC's flush is queued before the response is counted. */
+    @Override
+    public void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> replies) {
+      var reply = RangeStreamResponse.newBuilder();
+      var value = ByteString.copyFrom(new byte[Math.toIntExact(request.getLimit())]);
+      reply.getRangeResponseBuilder().addKvsBuilder().setValue(value);
       replies.onNext(reply.build());
       replies.onCompleted();
     }

@@ -98,6 +98,20 @@ class ConnectionMemoryTest {
     assertThat(limit.held()).isZero();
   }
 
+  @Test
+  void responseIsCountedOnceWhileItsFramesArrive() {
+    ConnectionMemory memory = limit.of(large);
+    memory.countPendingResponse(9 << 20);
+
+    memory.addResponseFrame(4 << 20);
+    assertThat(limit.held()).isEqualTo(9 * MIB);
+    run();
+    memory.addResponseFrame(5 << 20);
+
+    assertThat(limit.held()).isEqualTo(9 * MIB);
+    assertThat(memory.isCut()).isFalse();
+  }
+
   private void run() {
     large.runPendingTasks();
     small.runPendingTasks();
