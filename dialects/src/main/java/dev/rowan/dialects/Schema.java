@@ -6,6 +6,7 @@ import java.util.Map;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.FlywayException;
+import org.flywaydb.core.api.callback.Callback;
 import org.flywaydb.core.api.configuration.FluentConfiguration;
 
 /**
@@ -85,11 +86,14 @@ public final class Schema {
    *
    * @param version the last migration to run
    * @param schema the name of the schema, without quotes
+   * @param callback takes part in the migrations' transactions
    */
-  public static void migrate(DataSource source, String dialect, int version, String schema)
+  public static void migrate(
+      DataSource source, String dialect, int version, String schema, Callback callback)
       throws FlywayException {
     flyway(source, dialect)
         .defaultSchema(schema)
+        .callbacks(callback)
         .target(Integer.toString(version))
         .load()
         .migrate();

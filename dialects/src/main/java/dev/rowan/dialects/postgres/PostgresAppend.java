@@ -31,6 +31,10 @@ final class PostgresAppend {
    */
   private static final String WARN = "set_config('client_min_messages', 'warning', true)";
 
+  /** The settings of a transaction that a client waits for, as one column. */
+  private static final String SETTINGS =
+      "concat(" + WARN + ", " + PostgresDatabase.DURABLE_TRANSACTION + ")";
+
   private static final String APPEND =
       """
       WITH moved AS (
@@ -97,7 +101,7 @@ final class PostgresAppend {
       )
       """;
 
-  private static final String COUNT = " SELECT count(*), " + WARN;
+  private static final String COUNT = " SELECT count(*), " + SETTINGS;
 
   /**
    * Locks a row so that the commit waits for the standbys. A row lock writes to the WAL but leaves
@@ -106,7 +110,7 @@ final class PostgresAppend {
    */
   private static final String AWAIT_STANDBYS =
       "SELECT %s, %s FROM {head} h ORDER BY position DESC LIMIT 1 FOR NO KEY UPDATE"
-          .formatted(PostgresHosts.FINGERPRINT, WARN);
+          .formatted(PostgresHosts.FINGERPRINT, SETTINGS);
 
   private static final String VERDICT =
       "SELECT (SELECT token FROM {head} WHERE position = ?), h.position, %s FROM {head} h"

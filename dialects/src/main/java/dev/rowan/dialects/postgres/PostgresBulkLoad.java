@@ -48,6 +48,7 @@ final class PostgresBulkLoad extends ServerBulkLoad {
     connection.setNetworkTimeout(Runnable::run, (int) COMMIT_MAX.toMillis());
     try (Statement statement = connection.createStatement()) {
       statement.execute(PostgresDatabase.NO_LIMITS_IN_TRANSACTION);
+      statement.execute("SELECT " + PostgresDatabase.DURABLE_TRANSACTION);
     }
   }
 

@@ -77,11 +77,28 @@ public final class PostgresDatabase extends ServerDatabase {
           + " WHERE name = 'client_connection_check_interval' AND setting = '0'";
 
   /**
+   * An expression that makes commits wait for the disk if they otherwise wouldn't. A stricter
+   * setting is left alone.
+   */
+  private static final String DURABLE =
+      "CASE current_setting('synchronous_commit')"
+          + " WHEN 'off' THEN set_config('synchronous_commit', 'on', %s) END";
+
+  /**
+   * Makes the current transaction durable. Every write that is acknowledged includes this, because
+   * a pooler rules out session settings, and the server's setting may change during a session.
+   */
+  static final String DURABLE_TRANSACTION = DURABLE.formatted("true");
+
+  /**
    * The settings for every session. At a stricter isolation level, a statement takes its snapshot
    * before it waits for a table lock, and can then miss rows that pg_repack has copied.
    */
   private static final List<String> SESSION =
-      List.of(DETECT_DISCONNECT, "SET default_transaction_isolation = 'read committed'");
+      List.of(
+          DETECT_DISCONNECT,
+          "SET default_transaction_isolation = 'read committed'",
+          "SELECT " + DURABLE.formatted("false"));
 
   /**
    * Disables any timeouts that the operator has configured, since they are meant for short
@@ -199,8 +216,8 @@ public final class PostgresDatabase extends ServerDatabase {
   }
 
   /**
-   * Warns if other roles can read the log table. New tables inherit the schema's default
-   * privileges, which may expose every stored value.
+   * Warns if other roles can read the log table. They may have inherited that access from default
+   * privileges when release 0.2 created it.
    */
   private void warnOfReaders(DataSource pool) {
     try (Connection connection = pool.getConnection();
@@ -341,14 +358,13 @@ public final class PostgresDatabase extends ServerDatabase {
         ResultSet result =
             statement.executeQuery(
                 "SELECT name, setting FROM pg_settings WHERE name = 'fsync' AND setting = 'off'"
-                    + " OR name = 'synchronous_commit' AND setting IN ('off', 'local')")) {
+                    + " OR name = 'synchronous_commit' AND setting = 'local'")) {
       while (result.next()) {
         LOG.atWarn()
             .addKeyValue("variable", result.getString(1))
             .addKeyValue("value", result.getString(2))
             .log(
-                "the server may lose acknowledged writes if it crashes; set this variable to "
-                    + "on");
+                "the server may lose acknowledged writes in a crash or a failover; set this variable to on");
       }
     }
   }
@@ -416,7 +432,8 @@ public final class PostgresDatabase extends ServerDatabase {
 
   @Override
   protected void migrate(int version, boolean again) throws FlywayException {
-    Schema.migrate(openingSource(), "postgres", version, schema().name());
+    Schema.migrate(
+        openingSource(), "postgres", version, schema().name(), new DefaultPrivileges(schema()));
   }
 
   @Override

@@ -50,7 +50,8 @@ final class PostgresErrors implements ServerErrors {
       case READ_ONLY ->
           new LogException.Unavailable(
               doing
-                  + ": the server does not accept writes; it is a standby, or "
+                  + ": the server does not accept writes; it is a standby, or a logical subscriber"
+                  + " whose subscription hasn't been dropped, or "
                   + "default_transaction_read_only is set for the database or the user",
               e);
       // These codes mean that a table or column is missing, a row already exists, or a page or

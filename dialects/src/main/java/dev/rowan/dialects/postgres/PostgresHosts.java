@@ -34,8 +34,21 @@ final class PostgresHosts implements Hosts.Dialect {
           + fingerprint("t.oid")
           + ", t.oid, EXISTS (SELECT FROM pg_settings WHERE setting <> '' AND name IN"
           + " ('recovery_target', 'recovery_target_time', 'recovery_target_xid',"
-          + " 'recovery_target_name', 'recovery_target_lsn'))"
+          + " 'recovery_target_name', 'recovery_target_lsn')),"
+          + " EXISTS (SELECT FROM pg_subscription_rel WHERE srrelid = t.oid)"
           + " FROM (SELECT coalesce(to_regclass(?)::oid, 0::oid) AS oid) t";
+
+  /**
+   * Selects whether the server is a standby, whether it is read-only, and the schemas in which a
+   * logical subscription feeds a table named head.
+   */
+  private static final String ROLE =
+      """
+      SELECT pg_is_in_recovery(), current_setting('transaction_read_only')::boolean,
+        ARRAY(SELECT n.nspname::text FROM pg_subscription_rel s
+          JOIN pg_class c ON c.oid = s.srrelid AND c.relname = 'head'
+          JOIN pg_namespace n ON n.oid = c.relnamespace)
+      """;
 
   private static final String SYSTEM = "SELECT system_identifier FROM pg_control_system()";
 
@@ -75,16 +88,19 @@ final class PostgresHosts implements Hosts.Dialect {
 
   /**
    * Runs a query instead of trusting the status reported at login, because a pooler may report a
-   * stale status.
+   * stale status. A logical subscriber counts as a standby, although it would accept writes,
+   * because it may lack the latest ones.
    */
   @Override
   public boolean acceptsWrites(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement();
-        ResultSet result =
-            statement.executeQuery(
-                "SELECT pg_is_in_recovery(), current_setting('transaction_read_only')::boolean")) {
+        ResultSet result = statement.executeQuery(ROLE)) {
       result.next();
-      return !result.getBoolean(1) && !(skipsReadOnly && result.getBoolean(2));
+      if (result.getBoolean(1) || (skipsReadOnly && result.getBoolean(2))) {
+        return false;
+      }
+      List<String> subscribed = List.of((String[]) result.getArray(3).getArray());
+      return subscribed.isEmpty() || !subscribed.contains(schemas.find(connection).name());
     }
   }
 
@@ -101,6 +117,10 @@ final class PostgresHosts implements Hosts.Dialect {
       select.setString(1, schema.sql().table("head"));
       try (ResultSet server = select.executeQuery()) {
         server.next();
+        if (server.getBoolean(4)) {
+          // A pooler can move an open connection to another server.
+          throw new SQLException("the server is a logical subscriber", PostgresErrors.READ_ONLY);
+        }
         String lineage = queryIfAvailable(connection, SYSTEM) + ":" + server.getLong(2);
         Timeline timeline = new Timeline(lineage, queryIfAvailable(connection, TIMELINE), "");
         return new Primary(server.getLong(1), timeline, server.getBoolean(3));

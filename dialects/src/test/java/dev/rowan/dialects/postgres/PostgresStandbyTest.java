@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests a server whose synchronous standby is missing. Commits wait for the standby only in
- * databases that enable synchronous_commit, which is off by default on the test server.
+ * databases that enable synchronous_commit, which is local by default on the test server.
  */
 @Timeout(120)
 @Suite.Failover

@@ -51,7 +51,8 @@ public final class PostgresServer implements DatabaseServer {
     static final PostgresServer SERVER =
         start(
             "fsync=off",
-            "synchronous_commit=off",
+            // Commits must not wait for the synchronous standby that one test configures.
+            "synchronous_commit=local",
             "full_page_writes=off",
             "wal_init_zero=off",
             // With the default autovacuum_naptime, autovacuum would visit the database of every
