@@ -105,7 +105,7 @@
       saving time. -->
     <test.locale>-Duser.language=tr -Duser.country=TR -Duser.extensions=u-nu-fullwide -Duser.timezone=Europe/Berlin</test.locale>
     <it.locale>-Duser.language=en -Duser.country=US</it.locale>
-    <test.jvm.flags>--enable-native-access=ALL-UNNAMED -XX:+UseSerialGC -XX:TieredStopAtLevel=${test.jit.level} -XX:ReservedCodeCacheSize=240m -Djunit.jupiter.extensions.autodetection.enabled=true -Djunit.jupiter.execution.timeout.thread.mode.default=separate_thread -Djunit.jupiter.execution.timeout.threaddump.enabled=true</test.jvm.flags>
+    <test.jvm.flags>--enable-native-access=ALL-UNNAMED -XX:+UseSerialGC -XX:TieredStopAtLevel=${test.jit.level} -XX:ReservedCodeCacheSize=240m -Djunit.jupiter.extensions.autodetection.enabled=true -Djunit.jupiter.execution.timeout.thread.mode.default=separate_thread -Djunit.jupiter.execution.timeout.threaddump.enabled=true -Djdk.http.auth.tunneling.disabledSchemes=</test.jvm.flags>
     <!-- Disabled warnings: processing, because no annotations are processed; serial, because nothing is serialized;
       options and path, because they concern the JDK and the libraries. -->
     <javac.warnings>-Xlint:all,-processing,-serial,-options,-path</javac.warnings>

@@ -1,10 +1,23 @@
 package dev.rowan.backup.bucket;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.Authenticator;
+import java.net.HttpURLConnection;
+import java.net.InetSocketAddress;
+import java.net.PasswordAuthentication;
+import java.net.Proxy;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.http.ExecutableHttpRequest;
@@ -12,7 +25,6 @@ import software.amazon.awssdk.http.HttpExecuteRequest;
 import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.SdkHttpRequest;
 import software.amazon.awssdk.http.SdkHttpService;
-import software.amazon.awssdk.http.urlconnection.ProxyConfiguration;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.utils.AttributeMap;
 
@@ -36,19 +48,25 @@ public final class AwsHttp implements SdkHttpService {
    *
    * @param trust null to use the CAs that Java trusts by default
    */
-  record Builder(@Nullable TrustManager trust) implements SdkHttpClient.Builder<Builder> {
+  record Builder(@Nullable TrustManager trust, Proxies proxies)
+      implements SdkHttpClient.Builder<Builder> {
+    Builder(@Nullable TrustManager trust) {
+      this(trust, new Proxies(System.getenv()));
+    }
+
     @Override
     public SdkHttpClient buildWithDefaults(AttributeMap defaults) {
-      return new Client(trust);
+      return new Client(trust, proxies);
     }
   }
 
   private static final class Client implements SdkHttpClient {
-    private final Proxies proxies = new Proxies(System.getenv());
+    private final Proxies proxies;
     private final Map<Optional<URI>, SdkHttpClient> byProxy = new ConcurrentHashMap<>();
     private final @Nullable TrustManager trust;
 
-    Client(@Nullable TrustManager trust) {
+    Client(@Nullable TrustManager trust, Proxies proxies) {
+      this.proxies = proxies;
       this.trust = trust;
     }
 
@@ -69,30 +87,81 @@ public final class AwsHttp implements SdkHttpService {
     }
 
     private SdkHttpClient open(Optional<URI> proxy) {
-      ProxyConfiguration.Builder through =
-          ProxyConfiguration.builder().useEnvironmentVariablesValues(false);
-      proxy.ifPresent(url -> {
-        through
-            .useSystemPropertyValues(false)
-            .endpoint(URI.create("http://" + url.getHost() + ":" + url.getPort()));
-        if (url.getUserInfo() != null) {
-          String[] login = url.getUserInfo().split(":", 2);
-          through.username(login[0]).password(login.length > 1 ? login[1] : "");
+      SSLSocketFactory sockets = sockets();
+      ProxyLogin login = proxy.map(URI::getUserInfo).map(ProxyLogin::new).orElse(null);
+      return UrlConnectionHttpClient.create(uri -> {
+        try {
+          var connection =
+              (HttpURLConnection)
+                  (proxy.isEmpty()
+                      ? uri.toURL().openConnection()
+                      : uri.toURL().openConnection(route(proxy.get())));
+          connection.setConnectTimeout((int) CONNECT_MAX.toMillis());
+          connection.setReadTimeout((int) SOCKET_TIMEOUT.toMillis());
+          if (connection instanceof HttpsURLConnection secure) {
+            secure.setSSLSocketFactory(sockets);
+          }
+          if (login != null) {
+            login.attachTo(connection);
+          }
+          return connection;
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
         }
       });
-      UrlConnectionHttpClient.Builder http =
-          UrlConnectionHttpClient.builder()
-              .connectionTimeout(CONNECT_MAX)
-              .socketTimeout(SOCKET_TIMEOUT)
-              .proxyConfiguration(through.build());
-      TrustManager own = trust;
-      return (own == null ? http : http.tlsTrustManagersProvider(() -> new TrustManager[] {own}))
-          .build();
+    }
+
+    private static Proxy route(URI proxy) {
+      return new Proxy(
+          Proxy.Type.HTTP, InetSocketAddress.createUnresolved(proxy.getHost(), proxy.getPort()));
+    }
+
+    private SSLSocketFactory sockets() {
+      try {
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(null, trust == null ? null : new TrustManager[] {trust}, null);
+        return context.getSocketFactory();
+      } catch (GeneralSecurityException e) {
+        throw new IllegalStateException(e);
+      }
     }
 
     @Override
     public void close() {
       byProxy.values().forEach(SdkHttpClient::close);
+    }
+  }
+
+  /**
+   * A proxy's user and password. The SDK's own support would send them as a header of the request,
+   * which with TLS reaches the bucket instead of the proxy.
+   */
+  private static final class ProxyLogin extends Authenticator {
+    private final String user;
+    private final String password;
+
+    ProxyLogin(String userInfo) {
+      String[] parts = userInfo.split(":", 2);
+      user = parts[0];
+      password = parts.length > 1 ? parts[1] : "";
+    }
+
+    void attachTo(HttpURLConnection connection) {
+      if (connection instanceof HttpsURLConnection) {
+        connection.setAuthenticator(this);
+      } else {
+        // The proxy reads this request itself, and a streamed upload can't be repeated to log in.
+        byte[] login = (user + ":" + password).getBytes(StandardCharsets.UTF_8);
+        connection.setRequestProperty(
+            "Proxy-Authorization", "Basic " + Base64.getEncoder().encodeToString(login));
+      }
+    }
+
+    @Override
+    protected @Nullable PasswordAuthentication getPasswordAuthentication() {
+      return getRequestorType() == RequestorType.PROXY
+          ? new PasswordAuthentication(user, password.toCharArray())
+          : null;
     }
   }
 }
