@@ -62,7 +62,9 @@ quorum:
   # name, such as default-prod-rowan. Change it only when restoring a snapshot.
   initialClusterToken: ""
   persistence:
-    size: 8Gi
+    # Defaults to the size of the existing volumes, or else to a size that fits the quota and the
+    # history, which is 10Gi for the default quota.
+    size: ""
     # Defaults to the cluster's default storage class.
     storageClassName: ""
     accessModes:
@@ -75,7 +77,7 @@ quorum:
 # Settings for file mode, with the same meaning as for a quorum.
 file:
   persistence:
-    size: 8Gi
+    size: ""
     storageClassName: ""
     accessModes:
       - ReadWriteOnce
@@ -84,8 +86,8 @@ file:
 quota:
   # Size above which puts are refused, such as 4GiB. Defaults to 2GiB.
   bytes: ""
-  # alarm (the default) refuses all puts, as etcd does. fair refuses only the client that fills the
-  # store, and is recommended for Kubernetes. With fair, a volume needs three times the quota.
+  # fair refuses only the client that fills the store. alarm refuses all puts, as etcd does. Defaults
+  # to the policy of the running release, or else to fair.
   policy: ""
 
 # Automatic compaction. Leave it off for kube-apiserver, which compacts the store itself.
@@ -125,17 +127,28 @@ auth:
 # debug, info (the default), warn or error.
 logLevel: ""
 
+# Allows clients without a certificate or a password, and members without a certificate. Anyone who
+# can connect can then read and write everything. A new release then has no TLS unless you set it.
+allowUnauthenticated: false
+
 tls:
   # TLS for client connections, on port 2379.
   client:
-    # none         no TLS
+    # generated    a CA and certificates that the chart creates once. Helm must see the cluster
+    # certManager  certificates from cert-manager
     # secret       an existing Secret with tls.crt and tls.key
-    # certManager  a certificate from cert-manager
-    source: none
+    # none         no TLS
+    # Defaults to generated for a new release. A running release without TLS stays so.
+    source: ""
     secretName: ""
     # Require client certificates signed by a CA in ca.crt. Probes and metrics use a separate port,
-    # so they don't need a certificate.
-    clientCertAuth: false
+    # so they don't need a certificate. Defaults to true with generated certificates or an
+    # allowedHostname, and for a new release without a root password if Helm sees the cluster.
+    # Otherwise it keeps the setting of the running release.
+    clientCertAuth: null
+    # A DNS name for which client certificates must be valid, or "*" for any. With certManager, it
+    # defaults to client.NAME.NAMESPACE.svc.cluster.local, and the chart issues such a certificate.
+    allowedHostname: ""
     # Secret whose ca.crt contains the CAs for client certificates. Defaults to the Secret of the
     # server certificate.
     caSecretName: ""
@@ -151,15 +164,15 @@ tls:
   # TLS between the members of a quorum. Choose this before the quorum has data, because the members
   # store each other's URLs, including the http or https scheme.
   peer:
-    # none         no TLS
-    # auto         each member generates a certificate. Traffic is encrypted, but anyone can join
+    # generated    as for clients, with a separate CA. The default for a new quorum
     # secret       an existing Secret with tls.crt, tls.key and ca.crt, shared by all members
     # certManager  a certificate from cert-manager. The issuer must provide ca.crt
-    # With secret and certManager, anyone with a certificate from a CA in ca.crt can join as a member.
-    # Use that CA for nothing else, or set allowedCommonName.
-    source: none
+    # auto         each member generates a certificate. Traffic is encrypted, but anyone can join
+    # none         no TLS
+    source: ""
     secretName: ""
-    # Common name that members' certificates must have. If empty, any name is accepted.
+    # Common name that members' certificates must have. If empty, they must instead be valid for
+    # the members' DNS names.
     allowedCommonName: ""
     certManager:
       issuerRef:
@@ -318,6 +331,10 @@ serviceMonitor:
   # [{ targetLabel: job, replacement: rowan-etcd }]
   relabelings: []
   metricRelabelings: []
+
+# The label matchers that restrict the alerts and the dashboard to this release, such as job="rowan".
+# Defaults to the labels namespace and service with serviceMonitor, and otherwise namespace and pod.
+metricsSelector: ""
 
 # Installs the alerts in files/rules.yaml. Requires the Prometheus Operator.
 prometheusRule:

@@ -1,4 +1,5 @@
-# Instances that share one database, with the chart's defaults.
+# Instances that share one database, without TLS.
 mode: database
 database:
   secretName: rowan-database
+allowUnauthenticated: true

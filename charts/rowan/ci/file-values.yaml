@@ -20,6 +20,9 @@ console:
   enabled: true
 auth:
   rootPassword: secret
+tls:
+  client:
+    source: none
 logLevel: warn
 commonAnnotations:
   example.com/team: storage

@@ -12,3 +12,4 @@ serviceAccount:
   create: false
 resources: {}
 topologySpreadConstraints: []
+allowUnauthenticated: true

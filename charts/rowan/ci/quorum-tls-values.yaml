@@ -14,7 +14,7 @@ quorum:
 tls:
   client:
     source: certManager
-    clientCertAuth: true
+    allowedHostname: client.rowan.chart.svc.cluster.local
     certManager:
       issuerRef:
         name: clients
@@ -23,7 +23,6 @@ tls:
         - etcd.example.com
   peer:
     source: certManager
-    allowedCommonName: rowan-member
     certManager:
       issuerRef:
         name: members

@@ -1,3 +1,4 @@
-# Three members, with the chart's defaults.
+# Three members, without TLS.
 mode: quorum
 replicas: 3
+allowUnauthenticated: true

@@ -291,6 +291,14 @@ groups:
           summary: The backup of Rowan at {{ $labels.instance }} still contains expired data.
           description: Its oldest generation is {{ $value | humanizeDuration }} old. Deletions or restore drills may be failing.
           runbook: docs/troubleshooting.md#the-backup-fails
+      - alert: RowanHistoryShortened
+        expr: rowan_history_reach_seconds and rowan_history_shortened == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: The history of Rowan at {{ $labels.instance }} is shorter than its retention.
+          description: It reaches back only {{ $value | humanizeDuration }}. Older changes cannot be undeleted.
+          runbook: docs/troubleshooting.md#the-history-is-too-short
       - alert: RowanFollowerBehind
         expr: rowan_follow_lag_seconds > 5
         for: 1m

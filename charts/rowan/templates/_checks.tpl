@@ -48,7 +48,7 @@
 {{- end }}
 {{- end }}
 {{- if and $client.clientCertAuth (eq $client.source "none") }}
-{{- fail "tls.client.clientCertAuth is true, but tls.client.source is none: client certificates require TLS; expected secret or certManager" }}
+{{- fail "tls.client.clientCertAuth is true, but tls.client.source is none: client certificates require TLS; expected generated, secret or certManager" }}
 {{- end }}
 {{- if and $client.caSecretName (not $client.clientCertAuth) }}
 {{- fail (printf "tls.client.caSecretName is %s, but client certificates aren't required: expected \"\", or tls.client.clientCertAuth true" $client.caSecretName) }}

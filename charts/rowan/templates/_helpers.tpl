@@ -103,17 +103,74 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- ternary "http" "https" (eq .Values.tls.peer.source "none") }}
 {{- end }}
 
+{{- define "rowan.generatedSecret" -}}
+{{- printf "%s-generated-tls" (include "rowan.fullname" .) }}
+{{- end }}
+
+{{- define "rowan.generatedPeerSecret" -}}
+{{- printf "%s-generated-peer-tls" (include "rowan.fullname" .) }}
+{{- end }}
+
 {{- define "rowan.clientSecret" -}}
-{{- ternary (printf "%s-client-tls" (include "rowan.fullname" .)) .Values.tls.client.secretName (eq .Values.tls.client.source "certManager") }}
+{{- $tls := .Values.tls.client }}
+{{- get (dict "generated" (include "rowan.generatedSecret" .) "certManager" (printf "%s-client-tls" (include "rowan.fullname" .)) "secret" $tls.secretName) $tls.source }}
 {{- end }}
 
 {{- define "rowan.peerSecret" -}}
-{{- ternary (printf "%s-peer-tls" (include "rowan.fullname" .)) .Values.tls.peer.secretName (eq .Values.tls.peer.source "certManager") }}
+{{- $tls := .Values.tls.peer }}
+{{- get (dict "generated" (include "rowan.generatedPeerSecret" .) "certManager" (printf "%s-peer-tls" (include "rowan.fullname" .)) "secret" $tls.secretName) $tls.source }}
 {{- end }}
 
-{{/* Whether the members' certificates come from a Secret or from cert-manager. */}}
+{{/* The name of the Secret with a certificate for clients, or nothing if the chart issues none. */}}
+{{- define "rowan.apiserverSecret" -}}
+{{- $tls := .Values.tls.client }}
+{{- if or (eq $tls.source "generated") (and (eq $tls.source "certManager") (not $tls.caSecretName) (include "rowan.allowedHostname" .)) }}
+{{- printf "%s-apiserver-tls" (include "rowan.fullname" .) }}
+{{- end }}
+{{- end }}
+
+{{/* The name for which client certificates must be valid, or nothing. */}}
+{{- define "rowan.allowedHostname" -}}
+{{- with .Values.tls.client.allowedHostname }}{{ if ne . "*" }}{{ . }}{{ end }}{{ end }}
+{{- end }}
+
+{{/* A name that only this release's clients have in their certificates. */}}
+{{- define "rowan.clientHostname" -}}
+{{- printf "client.%s.%s" (include "rowan.fullname" .) (include "rowan.domain" .) }}
+{{- end }}
+
+{{- define "rowan.memberNames" -}}
+{{- printf "*.%s.%s" (include "rowan.headless" .) (include "rowan.domain" .) }}
+{{- end }}
+
+{{/* The names in the certificate that Rowan presents to clients, as a YAML list. */}}
+{{- define "rowan.serverNames" -}}
+{{- $full := include "rowan.fullname" . -}}
+- {{ $full }}
+- {{ printf "%s.%s" $full .Release.Namespace }}
+- {{ printf "%s.%s.svc" $full .Release.Namespace }}
+- {{ printf "%s.%s" $full (include "rowan.domain" .) }}
+{{- if eq .Values.mode "quorum" }}
+- {{ include "rowan.memberNames" . | quote }}
+{{- end }}
+- localhost
+{{- end }}
+
+{{/* Whether the members verify each other's certificates. */}}
 {{- define "rowan.peerCertificates" -}}
-{{- if and (eq .Values.mode "quorum") (has .Values.tls.peer.source (list "secret" "certManager")) }}true{{ end }}
+{{- if and (eq .Values.mode "quorum") (has .Values.tls.peer.source (list "generated" "secret" "certManager")) }}true{{ end }}
+{{- end }}
+
+{{/* The label matchers that select this release's metrics. */}}
+{{- define "rowan.metricsSelector" -}}
+{{- $full := include "rowan.fullname" . }}
+{{- if .Values.metricsSelector }}
+{{- .Values.metricsSelector }}
+{{- else if .Values.serviceMonitor.enabled }}
+{{- printf `namespace="%s",service="%s-metrics"` .Release.Namespace $full }}
+{{- else }}
+{{- printf `namespace="%s",pod=~"%s-%s"` .Release.Namespace $full (ternary "[a-z0-9]+-[a-z0-9]{5}" "[0-9]+" (eq .Values.mode "database")) }}
+{{- end }}
 {{- end }}
 
 {{- define "rowan.initialCluster" -}}

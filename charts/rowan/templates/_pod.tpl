@@ -25,6 +25,7 @@
 {{- if .Values.tls.client.clientCertAuth }}
 - --client-cert-auth
 - --trusted-ca-file=/etc/rowan/tls/client-ca/ca.crt
+{{- include "rowan.flag" (list "client-cert-allowed-hostname" (include "rowan.allowedHostname" .)) }}
 {{- end }}
 {{- end }}
 {{- if ne .Values.mode "database" }}
@@ -45,6 +46,9 @@
 - --peer-trusted-ca-file=/etc/rowan/tls/peer/ca.crt
 {{- with .Values.tls.peer.allowedCommonName }}
 - {{ printf "--peer-cert-allowed-cn=%s" . | quote }}
+{{- else }}
+{{- /* The CA may be shared with other teams. Only this release's certificate names its members. */}}
+- --peer-cert-allowed-hostname={{ include "rowan.fullname" $ }}-0.{{ include "rowan.headless" $ }}.{{ include "rowan.domain" $ }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -176,6 +180,15 @@ spec:
         # This directory is on a volume, so it survives container restarts.
         - name: ROWAN_STATE_DIR
           value: /tmp/state
+        {{- end }}
+        {{- if eq .Values.tls.client.source "generated" }}
+        # These let rowan status and etcdctl connect from within the pod.
+        - name: ETCDCTL_ENDPOINTS
+          value: https://localhost:2379
+        {{- range $variable, $file := dict "CACERT" "ca.crt" "CERT" "client.crt" "KEY" "client.key" }}
+        - name: ETCDCTL_{{ $variable }}
+          value: /etc/rowan/tls/client/{{ $file }}
+        {{- end }}
         {{- end }}
         {{- with .Values.extraEnv }}
         {{- toYaml . | nindent 8 }}

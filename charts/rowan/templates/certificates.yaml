@@ -1,5 +1,4 @@
-{{- $full := include "rowan.fullname" . }}
-{{- $members := printf "*.%s.%s" (include "rowan.headless" .) (include "rowan.domain" .) }}
+{{- include "rowan.resolve" . }}
 {{- if eq .Values.tls.client.source "certManager" }}
 {{- with .Values.tls.client.certManager }}
 ---
@@ -25,19 +24,37 @@ spec:
     - key encipherment
     - server auth
   dnsNames:
-    - {{ $full }}
-    - {{ printf "%s.%s" $full $.Release.Namespace }}
-    - {{ printf "%s.%s.svc" $full $.Release.Namespace }}
-    - {{ printf "%s.%s" $full (include "rowan.domain" $) }}
-    {{- if eq $.Values.mode "quorum" }}
-    - {{ $members | quote }}
-    {{- end }}
-    - localhost
+    {{- include "rowan.serverNames" $ | nindent 4 }}
     {{- with .dnsNames }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
   ipAddresses:
     - 127.0.0.1
+{{- if include "rowan.apiserverSecret" $ }}
+---
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata:
+  name: {{ include "rowan.apiserverSecret" $ }}
+  namespace: {{ $.Release.Namespace }}
+  labels:
+    {{- include "rowan.labels" $ | nindent 4 }}
+  {{- include "rowan.annotations" (list $ dict) }}
+spec:
+  secretName: {{ include "rowan.apiserverSecret" $ }}
+  issuerRef:
+    {{- toYaml .issuerRef | nindent 4 }}
+  duration: {{ .duration }}
+  renewBefore: {{ .renewBefore }}
+  usages:
+    - digital signature
+    - key encipherment
+    - client auth
+  # If authentication is enabled, the common name is the client's user.
+  commonName: root
+  dnsNames:
+    - {{ include "rowan.allowedHostname" $ | quote }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- if and (eq .Values.mode "quorum") (eq .Values.tls.peer.source "certManager") }}
@@ -71,7 +88,7 @@ spec:
   commonName: {{ . | quote }}
   {{- end }}
   dnsNames:
-    - {{ $members | quote }}
+    - {{ include "rowan.memberNames" $ | quote }}
     {{- with .dnsNames }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

@@ -12,6 +12,12 @@ metadata:
     {{- end }}
   {{- include "rowan.annotations" (list $ .Values.dashboard.annotations) }}
 data:
-  rowan.json: |-
-    {{- $dashboard | trim | nindent 4 }}
+  {{- /* Grafana keeps one dashboard for each file name, uid and title. */}}
+  {{- $store := printf "%s/%s" .Release.Namespace (include "rowan.fullname" .) }}
+  {{- $uid := printf "rowan-%s" (sha256sum $store | trunc 16) }}
+  {{- $selector := include "rowan.metricsSelector" . | replace `"` `\"` }}
+  {{- $dashboard = $dashboard | replace `instance=~\"$instance\"` (printf `%s,instance=~\"$instance\"` $selector) }}
+  {{- $dashboard = $dashboard | replace "label_values(rowan_build_info," (printf "label_values(rowan_build_info{%s}," $selector) }}
+  {{ $uid }}.json: |-
+    {{- merge (dict "uid" $uid "title" (printf "Rowan: %s" $store)) (mustFromJson $dashboard) | toPrettyJson | nindent 4 }}
 {{- end }}

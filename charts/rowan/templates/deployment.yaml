@@ -1,5 +1,7 @@
+{{- include "rowan.resolve" . }}
 {{- include "rowan.checks" . }}
 {{- include "rowan.upgradeChecks" . }}
+{{- include "rowan.accessChecks" . }}
 {{- if eq .Values.mode "database" }}
 apiVersion: apps/v1
 kind: Deployment

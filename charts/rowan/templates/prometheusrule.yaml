@@ -12,7 +12,16 @@ metadata:
     {{- end }}
   {{- include "rowan.annotations" (list $ dict) }}
 spec:
-  # These groups come from files/rules.yaml, which is a plain Prometheus rule file.
+  # These groups come from files/rules.yaml, which is a plain Prometheus rule file. Each metric is
+  # restricted to this release, so that no other release can raise or silence its alerts.
+  {{- $groups := required "files/rules.yaml has no groups" (fromYaml $rules).groups }}
+  {{- range $groups }}
+  {{- range .rules }}
+  {{- $scoped := regexReplaceAll `\b(up|(rowan|etcd|grpc_server|process|jvm)_\w+)\b` .expr "${1}{SELECTOR}" }}
+  {{- $_ := set . "expr" ($scoped | replace "}{" "," | replace "SELECTOR" (include "rowan.metricsSelector" $)) }}
+  {{- $_ = merge .labels (dict "namespace" $.Release.Namespace "store" (include "rowan.fullname" $)) }}
+  {{- end }}
+  {{- end }}
   groups:
-    {{- required "files/rules.yaml has no groups" (fromYaml $rules).groups | toYaml | nindent 4 }}
+    {{- toYaml $groups | nindent 4 }}
 {{- end }}

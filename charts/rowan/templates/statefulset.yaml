@@ -1,3 +1,4 @@
+{{- include "rowan.resolve" . }}
 {{- if ne .Values.mode "database" }}
 {{- $volume := include "rowan.persistence" . | fromYaml }}
 apiVersion: apps/v1

@@ -1,5 +1,6 @@
 package dev.rowan.it.chart;
 
+import static com.google.common.collect.MoreCollectors.onlyElement;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.harness.Exec;
@@ -13,6 +14,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -103,6 +106,12 @@ final class ChartIT {
         "compaction.mode=revision,compaction.retention=1h | compaction.retention is 1h",
         "backup.url=s3://b,backup.restoreIfEmpty=true,follow.urls={http://etcd:2379} | a mirror gets its data",
         "enabled=false | enabled is false",
+        "allowUnauthenticated=false | Helm can't see the cluster",
+        "allowUnauthenticated=false,tls.client.source=none | expected allowUnauthenticated=true",
+        "allowUnauthenticated=false,tls.client.source=secret,tls.client.secretName=a | expected allowUnauthenticated=true",
+        "tls.client.source=certManager,tls.client.certManager.issuerRef.name=a,tls.client.clientCertAuth=true | any certificate from the issuer",
+        "follow.urls={https://etcd:2379},follow.certSecretName=a | anonymous clients would get",
+        "mode=file,database.secretName=,file.persistence.size=8Gi | needs a volume of 9Gi",
         "follow.caSecretName=ca | follow.urls is empty",
         "history.quota=1GiB | history.quota is set",
         "mode=file,database.secretName=,replicas=3 | each pod would have a separate store",
@@ -115,6 +124,57 @@ final class ChartIT {
 
     assertThat(rejected.status()).as(rejected.output()).isNotZero();
     assertThat(rejected.output()).contains(message).containsPattern("expected|needs");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "logLevel=warn | 10Gi",
+        "quota.policy=alarm | 8Gi",
+        "quota.bytes=8GiB | 36Gi",
+        "quota.bytes=4294967296,history.retention=1d,history.quota=1024MiB | 22Gi"
+      })
+  void defaultVolumeFitsTheQuota(String set, String size) {
+    assertThat(Chart.one(Chart.render(QUORUM, set), "StatefulSet").text())
+        .contains("storage: \"" + size + "\"");
+  }
+
+  @Test
+  void certificatesFromASharedIssuerMustNameTheRelease() {
+    assertThat(new Container(workload(QUORUM_TLS)).flags())
+        .contains(
+            "--client-cert-allowed-hostname=client.rowan.chart.svc.cluster.local",
+            "--peer-cert-allowed-hostname=rowan-0.rowan-headless.chart.svc.cluster.local");
+  }
+
+  @Test
+  void everyMetricInTheAlertsAndTheDashboardIsRestrictedToTheRelease() {
+    List<Rendered> rendered = Chart.render(DATABASE_TLS);
+    List<String> queries = new ArrayList<>();
+    for (Object rule : Chart.one(rendered, "PrometheusRule").list("spec", "groups", 0, "rules")) {
+      queries.add(String.valueOf(((Map<?, ?>) rule).get("expr")));
+    }
+    Rendered dashboard =
+        rendered.stream().filter(each -> each.name().endsWith("-dashboard")).collect(onlyElement());
+    Pattern.compile("\"(?:expr|query|definition)\": \"(.*\\{.*)\"")
+        .matcher(dashboard.text())
+        .results()
+        .forEach(found -> queries.add(found.group(1).replace("\\\"", "\"")));
+
+    // A metric's name is followed by its matchers, whereas a function's is followed by a
+    // parenthesis.
+    Pattern unscoped =
+        Pattern.compile(
+            "\\b(up|(?!grpc_(service|method|code|type))[a-z]+_\\w+)\\b(?![(=]|\\{namespace=\"chart\",service=\"rowan-metrics\")");
+    assertThat(queries)
+        .hasSizeGreaterThan(100)
+        .allSatisfy(query ->
+            assertThat(query.replaceAll("data_corruption|bidi_stream|\\$__\\w+|group_left", ""))
+                .doesNotContainPattern(unscoped));
+    assertThat(dashboard.text())
+        .contains("\"title\": \"Rowan: chart/rowan\"")
+        .doesNotContain("\"uid\": \"rowan\"");
   }
 
   @Test
@@ -166,7 +226,10 @@ final class ChartIT {
             Files.createDirectory(parent.resolve("charts")).toString());
 
     assertThat(
-            Chart.helm("template", parent.toString(), "--set=rowan.enabled=true,rowan.mode=quorum")
+            Chart.helm(
+                    "template",
+                    parent.toString(),
+                    "--set=rowan.enabled=true,rowan.mode=quorum,rowan.allowUnauthenticated=true")
                 .output())
         .contains("kind: StatefulSet");
     assertThat(Chart.helm("template", parent.toString(), "--set=rowan.enabled=false").output())
@@ -229,7 +292,8 @@ final class ChartIT {
             "--name=$(POD_NAME)",
             "--listen-client-urls=http://0.0.0.0:2379",
             "--advertise-client-urls=http://$(POD_IP):2379",
-            "--listen-metrics-urls=http://0.0.0.0:2381");
+            "--listen-metrics-urls=http://0.0.0.0:2381",
+            "--quota-policy=fair");
     assertThat(deployment.text())
         .contains("image: \"rowan:", "name: ROWAN_ENDPOINT", "name: \"rowan-database\"")
         .contains("automountServiceAccountToken: false", "enableServiceLinks: false");
@@ -309,8 +373,9 @@ final class ChartIT {
 
     assertThat(certificates)
         .extracting(each -> each.text("spec", "secretName"))
-        .containsExactlyInAnyOrder("rowan-client-tls", "rowan-peer-tls");
+        .containsExactlyInAnyOrder("rowan-client-tls", "rowan-peer-tls", "rowan-apiserver-tls");
     assertThat(certificates)
+        .filteredOn(each -> !each.name().equals("rowan-apiserver-tls"))
         .allSatisfy(each ->
             assertThat(each.text()).contains("\"*.rowan-headless.chart.svc.cluster.local\""));
   }

@@ -121,7 +121,11 @@ final class ChartRunbooksIT {
       // The README shows the restore for one member only, so it is repeated for all three.
       for (int i = 0; i < (block.contains("restore-0") ? 3 : 1); i++) {
         for (String line : joined.replaceAll("(rowan|restore)-0", "$1-" + i).lines().toList()) {
-          run(line.replace("NAMESPACE", Chart.NAMESPACE).replace("TOKEN", "restored-1"));
+          run(
+              line.replace("NAMESPACE", Chart.NAMESPACE)
+                  .replace("TOKEN", "restored-1")
+                  .replace("NUMBER", "1000000000")
+                  .replace("https://", "http://"));
         }
       }
     }

@@ -1,19 +1,27 @@
 package dev.rowan.it.chart;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.harness.Exec;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Embedded;
+import dev.rowan.it.GoProgram;
 import dev.rowan.it.Server;
 import dev.rowan.it.clients.KubeApiserver;
 import dev.rowan.it.clients.KubernetesApi;
+import dev.rowan.it.clients.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -29,7 +37,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class ChartUpgradeIT {
   private static final String PODS = "/api/v1/namespaces/default/pods/";
 
+  private static final String OPEN = "allowUnauthenticated=true";
+
   @TempDir static Path chart;
+
+  /** The chart of the last release. */
+  @TempDir static Path released;
+
   private static Server store;
   private static KubeApiserver apiserver;
   private static KubernetesApi api;
@@ -39,7 +53,12 @@ final class ChartUpgradeIT {
     // The tests' kube-apiserver is built without a version number, so the chart's kubeVersion
     // requirement is removed.
     var _ = Exec.output("cp", "-rT", Chart.DIRECTORY.toString(), chart.toString());
-    var _ = Exec.output("sed", "-i", "/^kubeVersion:/d", chart.resolve("Chart.yaml").toString());
+    var _ =
+        Exec.output("sh", "-c", "git -C .. archive ff004070:charts/rowan | tar -x -C " + released);
+    for (Path directory : List.of(chart, released)) {
+      var _ =
+          Exec.output("sed", "-i", "/^kubeVersion:/d", directory.resolve("Chart.yaml").toString());
+    }
     store = Embedded.overSqlite();
     apiserver = KubeApiserver.start(store);
     api = KubernetesApi.connect(apiserver);
@@ -90,7 +109,7 @@ final class ChartUpgradeIT {
         "b | mode=quorum | mode=database,database.secretName=db | stores its data in quorum mode",
         "c | mode=file | mode=quorum | stores its data in file mode",
         "d | mode=quorum,replicas=1 | replicas=3 | grows by one at a time",
-        "e | mode=quorum | tls.peer.source=auto | know each other by URLs",
+        "e | mode=quorum | tls.peer.source=none | know each other by URLs",
         "f | mode=file | fullnameOverride=other | new, empty volumes",
         "g | mode=quorum | quorum.persistence.size=20Gi | Grow a volume",
       })
@@ -103,6 +122,106 @@ final class ChartUpgradeIT {
     assertThat(refused.output()).contains(message);
     assertThat(refused.status()).isNotZero();
     assertSucceeds(helm("upgrade", release, "history.retention=7d"));
+  }
+
+  /** Returns the objects that Helm has applied for a release. */
+  private static List<Rendered> applied(String release) throws IOException {
+    return Rendered.all(helm(Path.of(release), "get", "manifest").output());
+  }
+
+  private static List<String> flags(String release, String kind) throws IOException {
+    return new Container(Chart.one(applied(release), kind)).flags();
+  }
+
+  private static Map<String, Map<String, String>> secrets(String release) throws IOException {
+    Map<String, Map<String, String>> secrets = new HashMap<>();
+    for (Rendered each : applied(release)) {
+      if (each.kind().equals("Secret")) {
+        Map<String, String> files = new HashMap<>();
+        ((Map<?, ?>) each.at("data"))
+            .forEach((name, content) ->
+                files.put(
+                    name.toString(),
+                    new String(Base64.getDecoder().decode(content.toString()), UTF_8)));
+        secrets.put(each.name(), files);
+      }
+    }
+    return secrets;
+  }
+
+  @Test
+  void newReleaseAdmitsOnlyItsOwnClientCertificate(@TempDir Path files) throws Exception {
+    Exec installed = helm("install", "closed", "database.secretName=db");
+    assertThat(installed.output())
+        .contains("Secret closed-rowan-apiserver-tls", "--etcd-certfile=");
+    assertSucceeds(helm("install", "stranger", "database.secretName=db"));
+    for (String release : List.of("closed", "stranger")) {
+      for (var file : secrets(release).get(release + "-rowan-apiserver-tls").entrySet()) {
+        Files.writeString(files.resolve(release + "-" + file.getKey()), file.getValue());
+      }
+    }
+
+    Rendered deployment = Chart.one(applied("closed"), "Deployment");
+    try (Pods pods = Pods.start(deployment, secrets("closed").get("closed-rowan-generated-tls"))) {
+      Function<String, Integer> put =
+          owner ->
+              Program.run(
+                      GoProgram.ETCDCTL,
+                      "",
+                      List.of(
+                          "--endpoints=https://localhost:" + pods.servers().getFirst().port(),
+                          "--cacert=" + files.resolve("closed-ca.crt"),
+                          "--cert=" + files.resolve(owner + "-tls.crt"),
+                          "--key=" + files.resolve(owner + "-tls.key"),
+                          "put",
+                          "a",
+                          "b"))
+                  .status();
+      assertThat(put.apply("closed")).isZero();
+      assertThat(put.apply("stranger")).isNotZero();
+    }
+  }
+
+  @Test
+  void generatedCertificatesSurviveUpgradesAndAreNeverReplacedUnasked() throws Exception {
+    assertSucceeds(helm("install", "kept", "mode=quorum"));
+    Map<String, Map<String, String>> first = secrets("kept");
+    assertThat(first).hasSize(3);
+    assertThat(flags("kept", "StatefulSet"))
+        .contains("--client-cert-auth", "--peer-client-cert-auth");
+
+    assertSucceeds(helm("upgrade", "kept", "logLevel=warn", OPEN));
+    assertThat(secrets("kept")).isEqualTo(first);
+
+    String path = "/api/v1/namespaces/default/secrets/kept-rowan-generated-tls";
+    assertThat(api.send("DELETE", path, "application/json", "{}").statusCode()).isEqualTo(200);
+    assertThat(helm("upgrade", "kept").output()).contains("kept-rowan-generated-tls is missing");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "old-a | database.secretName=db | Deployment | allowUnauthenticated=true",
+        "old-b | mode=quorum | StatefulSet | allowUnauthenticated=true",
+        "old-c | mode=quorum,auth.rootPassword=x | StatefulSet | allowUnauthenticated=true",
+        "old-d | mode=file,auth.rootPassword=x | StatefulSet |",
+        "old-e | mode=file,tls.client.source=secret,tls.client.secretName=a | StatefulSet | allowUnauthenticated=true",
+        "old-f | mode=file,tls.client.source=secret,tls.client.secretName=a,tls.client.clientCertAuth=true | StatefulSet |"
+      })
+  void upgradeFromTheLastReleaseKeepsItsClientsOrNamesTheValueThatDoes(
+      String release, String values, String kind, @Nullable String named) throws IOException {
+    assertSucceeds(helm(released, "install", release, values));
+    List<String> before = flags(release, kind);
+
+    if (named == null) {
+      assertSucceeds(helm("upgrade", release));
+    } else {
+      assertThat(helm("upgrade", release).output()).contains("expected " + named);
+      assertSucceeds(helm("upgrade", release, named));
+    }
+
+    assertThat(flags(release, kind)).isEqualTo(before);
   }
 
   @Test
@@ -199,8 +318,8 @@ final class ChartUpgradeIT {
     String path =
         "/api/v1/namespaces/default/configmaps/offline-rowan-mode?fieldManager=argocd&force=true";
     List<Rendered> database =
-        Rendered.all(helm("template", "offline", "database.secretName=db").output());
-    List<Rendered> quorum = Rendered.all(helm("template", "offline", "mode=quorum").output());
+        Rendered.all(helm("template", "offline", "database.secretName=db", OPEN).output());
+    List<Rendered> quorum = Rendered.all(helm("template", "offline", "mode=quorum", OPEN).output());
     assertThat(api.apply(path, Chart.one(database, "ConfigMap").text()).statusCode())
         .isEqualTo(201);
 

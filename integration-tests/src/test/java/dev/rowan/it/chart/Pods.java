@@ -35,7 +35,7 @@ final class Pods implements AutoCloseable {
   private static final String CONTAINER_ADDRESS = "0.0.0.0";
   private static final Pattern VARIABLE = Pattern.compile("\\$\\(([A-Z_]+)\\)");
 
-  private final Map<String, String> secret = secret();
+  private final Map<String, String> secret;
   private Rendered workload;
   private Container container;
   private final List<Pod> pods;
@@ -55,7 +55,8 @@ final class Pods implements AutoCloseable {
     }
   }
 
-  private Pods(Rendered workload) {
+  private Pods(Rendered workload, Map<String, String> secret) {
+    this.secret = secret;
     this.workload = workload;
     this.container = new Container(workload);
     int count = workload.kind().equals("StatefulSet") ? replicas(workload) : 1;
@@ -77,7 +78,12 @@ final class Pods implements AutoCloseable {
 
   /** Starts the pods, and waits until all of them are ready. */
   static Pods start(Rendered workload) throws IOException {
-    Pods started = new Pods(workload);
+    return start(workload, secret());
+  }
+
+  /** Starts pods whose Secrets all contain the given files. */
+  static Pods start(Rendered workload, Map<String, String> secret) throws IOException {
+    Pods started = new Pods(workload, secret);
     try {
       for (Pod pod : started.pods) {
         started.servers.add(started.launch(pod));
@@ -181,7 +187,7 @@ final class Pods implements AutoCloseable {
     for (Map.Entry<String, Path> mount : mounts.entrySet()) {
       localized = localized.replace("=" + mount.getKey() + "/", "=" + mount.getValue() + "/");
     }
-    return localized.replaceFirst("(?<=^--peer-cert-allowed-cn=).*", "server");
+    return localized.replaceFirst("(?<=^--peer-cert-allowed-hostname=).*", "localhost");
   }
 
   private String host(Pod pod) {
