@@ -94,6 +94,8 @@ func serve(args []string) error {
 	// category is missing.
 	os.Setenv("LANG", "C")
 	os.Setenv("LC_CTYPE", "C.UTF-8")
+	// Libraries create some of the files that contain values, such as Raft's log.
+	syscall.Umask(0o077)
 	return syscall.Exec(command[0], command, os.Environ())
 }
 

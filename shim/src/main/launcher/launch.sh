@@ -107,5 +107,7 @@ launch() {
     percent=$((percent > 50 ? 50 : percent < 25 ? 25 : percent))
     set -- "@${jar%/*}/small.options" -XX:MinRAMPercentage=$percent "$@"
   fi
+  # Libraries create some of the files that contain values, such as Raft's log.
+  umask 077
   exec "$java" "@$options" "$@"
 }

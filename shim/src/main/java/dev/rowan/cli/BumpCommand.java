@@ -59,8 +59,7 @@ record BumpCommand(Endpoint endpoint, Path record, OptionalLong amount) implemen
   @Override
   public String run(ProgressBar progress) throws CommandException {
     if (StoppedStore.isMember(endpoint)) {
-      throw new CommandException(
-          endpoint + " belongs to a quorum member: use rowan restore with --bump-revision");
+      throw new CommandException(endpoint + " belongs to a quorum member: use rowan restore");
     }
     try {
       RevisionSkip skip = LastServed.bump(endpoint, record, amount);

@@ -155,9 +155,12 @@ enum CommandFlag {
   STATE_DIR(Flag.STATE_DIR, "The server's --state-dir, if it has one.", BUMP),
   BUMP_REVISION(
       "bump-revision <number>",
-      "Raise the revision by this number, beyond what clients have seen. Needs --mark-compacted.",
+      "Raise the revision by this number, and compact; 0 keeps the revisions. Default: at least 1000000000, and more for an older backup.",
       RESTORE),
-  MARK_COMPACTED("mark-compacted", "Compact the store at its latest revision.", RESTORE),
+  MARK_COMPACTED(
+      "mark-compacted",
+      "Accepted as in etcdutl. A restore that raises the revision always compacts.",
+      RESTORE),
   SKIP_HASH_CHECK(
       "skip-hash-check",
       "Restore a file without a checksum, such as a copy of etcd's member/snap/db.",

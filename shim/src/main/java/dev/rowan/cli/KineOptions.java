@@ -62,7 +62,8 @@ final class KineOptions {
         --datastore-max-open-connections <number>
             Maximum number of connections to the database, at least 2. Default: 0, no limit.
         --listen-address <address>
-            Address for clients: host:port or unix://path. Default: 0.0.0.0:2379.
+            Address for clients: host:port or unix://path. Default: 127.0.0.1:2379, or 0.0.0.0:2379
+            with --trusted-ca-file.
         --server-cert-file, --server-key-file <path>
             Server certificate and key. With them, clients must use TLS.
         --trusted-ca-file <path>
@@ -96,6 +97,8 @@ final class KineOptions {
 
   /** The names of the SQLite connection parameters that were removed from the endpoint URL. */
   private final List<String> ignoredOptions = new ArrayList<>();
+
+  private boolean loopbackByDefault;
 
   private KineOptions(Arguments given) {
     this.given = given;
@@ -168,7 +171,7 @@ final class KineOptions {
     if (given.isOn(KineFlags.PROFILING)) {
       throw unsupported(KineFlags.PROFILING);
     }
-    listen();
+    listen(env);
     log();
     compact();
     store(env);
@@ -177,6 +180,12 @@ final class KineOptions {
     // The quota policy defaults to "fair" because kine has no NOSPACE alarm, so its users wouldn't
     // know how to recover from one.
     flags.defaultTo(Flag.QUOTA_POLICY, "fair");
+    if (loopbackByDefault) {
+      flags.note(
+          "only this host can connect, because clients need no certificate. To serve other hosts"
+              + " or containers, set --listen-address, or require certificates with --trusted-ca-file",
+          flags.get(Flag.LISTEN_CLIENT_URLS));
+    }
     for (String option : ignoredOptions) {
       flags.note(
           "the endpoint's option " + option + " has no effect in Rowan",
@@ -228,7 +237,7 @@ final class KineOptions {
     translated.put(flag.key(), new FlagValue(flag.type, text, "--" + name));
   }
 
-  private void listen() throws UsageException {
+  private void listen(Map<String, String> env) throws UsageException {
     String certificate = text("server-cert-file");
     boolean tls = !certificate.isEmpty();
     if (tls == text("server-key-file").isEmpty()) {
@@ -237,11 +246,20 @@ final class KineOptions {
     if (tls) {
       put(Flag.CERT_FILE, "server-cert-file", certificate);
       put(Flag.KEY_FILE, "server-key-file", text("server-key-file"));
-      if (!text("trusted-ca-file").isEmpty()) {
-        put(Flag.TRUSTED_CA_FILE, "trusted-ca-file", text("trusted-ca-file"));
-      }
     }
-    FlagValue clients = value("listen-address", FlagType.ADDRESS, "0.0.0.0:2379");
+    String authorities = text("trusted-ca-file");
+    if (!authorities.isEmpty()) {
+      if (!tls) {
+        throw new UsageException(
+            "--trusted-ca-file needs --server-cert-file and --server-key-file, because clients can"
+                + " present a certificate only over TLS");
+      }
+      put(Flag.TRUSTED_CA_FILE, "trusted-ca-file", authorities);
+    }
+    boolean closed = !(authorities + env.getOrDefault("ETCD_TRUSTED_CA_FILE", "")).isEmpty();
+    loopbackByDefault = !closed && !given.flags().containsKey("listen-address");
+    FlagValue clients =
+        value("listen-address", FlagType.ADDRESS, closed ? "0.0.0.0:2379" : "127.0.0.1:2379");
     put(Flag.LISTEN_CLIENT_URLS, "listen-address", url(clients, tls));
     FlagValue metrics = value("metrics-bind-address", FlagType.ADDRESS, ":8080");
     if (!metrics.text().equals("0")) {

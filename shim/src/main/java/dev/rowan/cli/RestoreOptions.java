@@ -3,8 +3,10 @@ package dev.rowan.cli;
 import dev.rowan.backup.archive.ArchiveConfig;
 import dev.rowan.backup.archive.ArchiveRestore;
 import dev.rowan.backup.snapshot.RestoreSource;
+import dev.rowan.backup.snapshot.RevisionBump;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.quorum.SeededMember;
 import dev.rowan.server.config.Arguments;
 import dev.rowan.server.config.BackupOptions;
 import dev.rowan.server.config.Flag;
@@ -14,6 +16,7 @@ import dev.rowan.server.config.Flags;
 import dev.rowan.server.config.Options;
 import dev.rowan.server.config.QuorumOptions;
 import dev.rowan.server.config.UsageException;
+import dev.rowan.server.start.LastServed;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -35,8 +38,12 @@ final class RestoreOptions {
       With s3://bucket/prefix or file:///directory it restores an archive written with --backup-url.
       If the restore fails, the store stays empty.
 
+      Like rowan bump, it raises the revision and compacts the store, so that clients that have seen
+      later revisions read everything again. For a migration, --bump-revision 0 keeps the revisions.
+
       With --initial-cluster it restores one member of a new quorum. Run it for each member, with
-      the same file and the member's own --name. Then start the members with the same flags.
+      the same file and --bump-revision, and the member's own --name. Without --bump-revision, it
+      prints the number to use. Then start the members with the same flags.
 
       --at applies only to an archive. Without it, Rowan restores the latest state.
       """;
@@ -47,6 +54,7 @@ final class RestoreOptions {
           Flag.ENDPOINT,
           Flag.DATA_DIR,
           Flag.NAME,
+          Flag.STATE_DIR,
           Flag.INITIAL_CLUSTER,
           Flag.INITIAL_CLUSTER_TOKEN,
           Flag.INITIAL_ADVERTISE_PEER_URLS);
@@ -58,11 +66,12 @@ final class RestoreOptions {
       throw new UsageException("restore needs the path of a snapshot, or the URL of an archive");
     }
     Subcommand.RESTORE.rejectExtraArguments(given, 1);
-    Flags target = Flags.readSubset(TARGET, given, env);
-    Endpoint endpoint = Options.endpoint(target);
+    Flags flags = Flags.readSubset(TARGET, given, env);
+    Endpoint endpoint = Options.endpoint(flags);
+    var target = new ArchiveRestore.Target(endpoint, QuorumOptions.seeded(flags, endpoint));
+    RevisionBump bump = bump(given, flags, target);
     if (BackupOptions.isUrl(given.others().getFirst())) {
-      return archive(
-          given, env, new ArchiveRestore.Target(endpoint, QuorumOptions.seeded(target, endpoint)));
+      return archive(given, env, target, bump);
     }
     String needs = "the URL of an archive: s3://bucket/prefix or file:///directory";
     ArchiveOptions.rejectAccess(given, needs);
@@ -74,13 +83,13 @@ final class RestoreOptions {
             FlagValue.path("restore", given.others().getFirst()),
             CommandFlag.WAL_DIR.path(given),
             CommandFlag.SKIP_HASH_CHECK.isOn(given),
-            bumpRevision(given)),
+            bump),
         endpoint,
-        QuorumOptions.seeded(target, endpoint));
+        target.member());
   }
 
   private static Invocation.Job archive(
-      Arguments given, Map<String, String> env, ArchiveRestore.Target target)
+      Arguments given, Map<String, String> env, ArchiveRestore.Target target, RevisionBump bump)
       throws UsageException {
     for (CommandFlag flag : List.of(CommandFlag.WAL_DIR, CommandFlag.SKIP_HASH_CHECK)) {
       if (flag.isIn(given)) {
@@ -90,22 +99,27 @@ final class RestoreOptions {
     ArchiveConfig from =
         ArchiveOptions.archive(ArchiveOptions.url(given.others().getFirst()), given, env);
     Moment at = CommandFlag.AT.moment(given);
-    long bump = bumpRevision(given);
     return progress -> ArchiveRestore.restore(from, at, bump, target, progress);
   }
 
-  /**
-   * Returns the amount by which to raise the revision. As in etcdutl, --bump-revision requires
-   * --mark-compacted, because clients may have seen the skipped revisions.
-   */
-  private static long bumpRevision(Arguments given) throws UsageException {
+  /** Reads --bump-revision. etcdutl's --mark-compacted is accepted, although it is implied. */
+  private static RevisionBump bump(Arguments given, Flags flags, ArchiveRestore.Target target)
+      throws UsageException {
     FlagValue bump = CommandFlag.BUMP_REVISION.value(given);
-    long amount =
-        bump == null ? 0 : new FlagValue(FlagType.WHOLE, bump.text(), bump.label()).number();
-    if (amount > 0 != CommandFlag.MARK_COMPACTED.isOn(given)) {
-      throw new UsageException(
-          "--bump-revision above 0 and --mark-compacted must be used together");
+    if (bump == null) {
+      Endpoint endpoint = target.endpoint();
+      LastServed record =
+          LastServed.read(LastServed.file(endpoint, Options.stateDir(flags, endpoint)));
+      SeededMember member = target.member();
+      return new RevisionBump.Derived(
+          record == null ? 0 : record.head().revision(),
+          member != null && member.members().size() > 1);
     }
-    return amount;
+    long amount = new FlagValue(FlagType.WHOLE, bump.text(), bump.label()).number();
+    if (amount == 0 && CommandFlag.MARK_COMPACTED.isOn(given)) {
+      throw new UsageException(
+          "--mark-compacted needs a raised revision: remove it, or --bump-revision 0");
+    }
+    return new RevisionBump.Fixed(amount, 0);
   }
 }

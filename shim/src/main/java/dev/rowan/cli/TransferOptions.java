@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.rowan.backup.archive.ArchiveConfig;
 import dev.rowan.backup.archive.ArchiveRestore;
 import dev.rowan.backup.snapshot.RestoreSource;
+import dev.rowan.backup.snapshot.RevisionBump;
 import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.base.etcd.HostPort;
 import dev.rowan.dialects.endpoint.Endpoint;
@@ -62,7 +63,7 @@ final class TransferOptions {
       writes are not copied.
 
       --at needs --history-retention on the server, and leaves out earlier revisions. Restart clients
-      that remember revisions, or use rowan export --at and rowan restore --bump-revision.
+      that remember revisions, or use rowan export --at and rowan restore.
       """;
 
   static final String IMPORT_HELP =
@@ -147,7 +148,10 @@ final class TransferOptions {
     }
     return new Invocation.RestoreJob(
         new RestoreSource(
-            FlagValue.path("--from", from), CommandFlag.WAL_DIR.path(given), false, 0),
+            FlagValue.path("--from", from),
+            CommandFlag.WAL_DIR.path(given),
+            false,
+            RevisionBump.NONE),
         to,
         null);
   }

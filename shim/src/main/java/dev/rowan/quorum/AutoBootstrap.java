@@ -28,7 +28,19 @@ final class AutoBootstrap {
   private final Bootstrap.MemberListQuery memberQuery;
   private final JoinChecks checks;
 
-  AutoBootstrap(QuorumConfig config, @Nullable PeerTls tls, Bootstrap.MemberListQuery memberQuery) {
+  private final LastCheck lastCheck;
+
+  /** Confirms that this member may start, once no other member objects. */
+  interface LastCheck {
+    boolean passes() throws StartException, InterruptedException;
+  }
+
+  AutoBootstrap(
+      QuorumConfig config,
+      @Nullable PeerTls tls,
+      Bootstrap.MemberListQuery memberQuery,
+      LastCheck lastCheck) {
+    this.lastCheck = lastCheck;
     this.config = config;
     this.tls = tls;
     this.memberQuery = memberQuery;
@@ -50,10 +62,10 @@ final class AutoBootstrap {
           return joining;
         }
         List<String> awaited = unconfirmed(answers);
-        if (awaited.isEmpty()) {
+        if (awaited.isEmpty() && lastCheck.passes()) {
           return config.forNewCluster(tls);
         }
-        if (!awaited.equals(reported)) {
+        if (!awaited.isEmpty() && !awaited.equals(reported)) {
           LOG.atInfo()
               .addKeyValue("members", awaited)
               .log(

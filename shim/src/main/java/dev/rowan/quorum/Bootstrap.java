@@ -27,12 +27,29 @@ public final class Bootstrap {
   private final @Nullable PeerTls tls;
   private final MemberListQuery memberQuery;
   private final JoinChecks checks;
+  private final NewQuorumCheck newQuorum;
 
-  private Bootstrap(QuorumConfig config, @Nullable PeerTls tls, MemberListQuery memberQuery) {
+  private Bootstrap(
+      QuorumConfig config,
+      @Nullable PeerTls tls,
+      MemberListQuery memberQuery,
+      NewQuorumCheck newQuorum) {
+    this.newQuorum = newQuorum;
     this.config = config;
     this.tls = tls;
     this.memberQuery = memberQuery;
     checks = new JoinChecks(config);
+  }
+
+  /** Decides whether members without data may create a quorum, and thus an empty store. */
+  @FunctionalInterface
+  public interface NewQuorumCheck {
+    /**
+     * Returns true if they may, and false if that isn't known yet. This method blocks.
+     *
+     * @throws StartException if the new store would replace one that has been lost
+     */
+    boolean passes() throws StartException;
   }
 
   /** Queries the member at an address for the member list. */
@@ -107,20 +124,22 @@ public final class Bootstrap {
    * @throws StartException if the member can't join; the message explains the remedy
    */
   public static RaftConfig raft(
-      QuorumConfig config, @Nullable PeerTls tls, MemberListQuery memberQuery)
+      QuorumConfig config,
+      @Nullable PeerTls tls,
+      MemberListQuery memberQuery,
+      NewQuorumCheck newQuorum)
       throws StartException, InterruptedException {
     MemberDirectory directory = MemberDirectory.read(config.directory());
     MemberIdentity known = directory.identity();
     if (known != null) {
       return config.forExistingData(known, directory, tls);
     }
-    Bootstrap bootstrap = new Bootstrap(config, tls, memberQuery);
+    Bootstrap bootstrap = new Bootstrap(config, tls, memberQuery, newQuorum);
+    var auto = new AutoBootstrap(config, tls, memberQuery, bootstrap::mayStartAsInitialMember);
     return switch (config.start()) {
       case NEW ->
-          RefusalRecord.of(config).read() == null
-              ? bootstrap.createCluster()
-              : new AutoBootstrap(config, tls, memberQuery).createOrJoin();
-      case AUTO -> new AutoBootstrap(config, tls, memberQuery).createOrJoin();
+          RefusalRecord.of(config).read() == null ? bootstrap.createCluster() : auto.createOrJoin();
+      case AUTO -> auto.createOrJoin();
       case JOIN -> bootstrap.join();
       case FORCE_NEW ->
           throw new StartException(
@@ -171,15 +190,41 @@ public final class Bootstrap {
   }
 
   private RaftConfig createCluster() throws StartException, InterruptedException {
+    while (!mayStartAsInitialMember()) {
+      memberQuery.pause();
+    }
+    return config.forNewCluster(tls);
+  }
+
+  /** Returns whether the store exists on other members or may be created; false to ask again. */
+  private boolean mayStartAsInitialMember() throws StartException, InterruptedException {
+    if (othersHaveStore()) {
+      return true;
+    }
+    try {
+      return newQuorum.passes();
+    } catch (StartException refusal) {
+      // The other members may have just created the quorum, and started its backup.
+      if (othersHaveStore()) {
+        return true;
+      }
+      throw refusal;
+    }
+  }
+
+  /** Returns whether the quorum is running, or another member has been restored for it. */
+  private boolean othersHaveStore() throws StartException, InterruptedException {
+    boolean restored = false;
     for (Member other : config.others()) {
       ClusterInfo answer = memberQuery.askAny(other.addresses());
       // One response is enough, because all running members eventually have the same list.
       if (answer != null && !answer.isEmpty()) {
         checks.checkMayCreate(other, answer);
-        break;
+        return true;
       }
+      restored |= answer != null && answer.members().getHasData();
     }
-    return config.forNewCluster(tls);
+    return restored;
   }
 
   /**

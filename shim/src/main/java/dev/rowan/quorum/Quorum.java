@@ -109,14 +109,18 @@ public final class Quorum {
    *     program
    */
   public static Quorum open(
-      QuorumConfig config, Path file, Clock clock, CompletableFuture<Void> stopAsked)
+      QuorumConfig config,
+      Path file,
+      Bootstrap.NewQuorumCheck newQuorum,
+      Clock clock,
+      CompletableFuture<Void> stopAsked)
       throws StartException, LogException {
     PeerTls tls = config.openTls();
     Bootstrap.MemberListQuery asking = new MemberDiscovery(tls, stopAsked);
     FirstStart firstStart = new FirstStart(config, file, asking);
     try {
       firstStart.prepare();
-      RaftConfig raft = Bootstrap.raft(config, tls, asking);
+      RaftConfig raft = Bootstrap.raft(config, tls, asking, newQuorum);
       if (raft.start() == RaftConfig.Start.FORCE_NEW) {
         Bootstrap.checkSoleSurvivor(raft, lastMembers(file, raft), asking);
       }

@@ -3,12 +3,12 @@ package dev.rowan.quorum;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.support.DurableFiles;
 import dev.rowan.support.FileErrors;
+import dev.rowan.support.PrivateFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -43,9 +43,7 @@ public record RefusalRecord(Path file) {
   StartException write(QuorumConfig.Member by, StartException refusal) {
     Path directory = Objects.requireNonNull(file.getParent());
     try {
-      Files.createDirectories(
-          directory,
-          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      Files.createDirectories(directory, PrivateFiles.DIRECTORY);
       DurableFiles.write(file, StandardCharsets.UTF_8.encode(by.peerUrls().getFirst() + "\n"));
       return refusal;
     } catch (IOException e) {

@@ -12,6 +12,7 @@ import dev.rowan.quorum.QuorumCluster;
 import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.quorum.members.QuorumMembers;
 import dev.rowan.server.config.ServerConfig;
+import dev.rowan.server.start.Startup;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Host;
 import io.grpc.BindableService;
@@ -47,7 +48,8 @@ final class QuorumMode implements Mode {
   @Override
   public Store open(StartContext opening) throws StartException {
     // The cast is safe because option validation allows a quorum only with a SQLite file.
-    return opening.startup(member).run(store -> join(opening, (Endpoint.Sqlite) store), null);
+    Startup startup = opening.startup(member);
+    return startup.run(store -> join(opening, (Endpoint.Sqlite) store, startup), null);
   }
 
   @Override
@@ -55,12 +57,18 @@ final class QuorumMode implements Mode {
     return member.start() == QuorumConfig.Start.FORCE_NEW;
   }
 
-  private Store join(StartContext opening, Endpoint.Sqlite store)
+  private Store join(StartContext opening, Endpoint.Sqlite store, Startup startup)
       throws LogException, StartException {
     opening.pages().reached(StartPages.Stage.MEMBERS);
     Quorum quorum;
     try {
-      quorum = Quorum.open(member, store.file(), opening.host().clock(), opening.stopRequested());
+      quorum =
+          Quorum.open(
+              member,
+              store.file(),
+              startup::mayCreateQuorum,
+              opening.host().clock(),
+              opening.stopRequested());
     } catch (LogException.Corrupt e) {
       throw Quorum.damaged(member, e);
     }

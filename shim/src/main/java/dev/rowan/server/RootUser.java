@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns on authentication for {@code --root-password-file}, before any client is served. Every step
- * may be repeated, because a startup can be interrupted, and several instances can start at once.
- * Blocks the calling thread.
+ * Turns on authentication if a password for root is configured, before any client is served. Every
+ * step may be repeated, because a startup can be interrupted, and several instances can start at
+ * once. Blocks the calling thread.
  */
 final class RootUser {
   private static final Logger LOG = LoggerFactory.getLogger(RootUser.class);
@@ -38,8 +38,8 @@ final class RootUser {
     }
     if (store.authenticator().isPasswordless(ROOT)) {
       throw new StartException(
-          "--root-password-file: the user root was added with --no-password, so nobody could log in with the password:"
-              + " start without the flag, and run etcdctl user delete root");
+          "the user root was added with --no-password, so nobody could log in with the password:"
+              + " start without --root-password-file and ETCD_ROOT_PASSWORD, and run etcdctl user delete root");
     }
     String hash =
         Base64.getEncoder()
@@ -67,7 +67,7 @@ final class RootUser {
             new AuthCommand.UserGrantRole(
                 AuthUserGrantRoleRequest.newBuilder().setUser(ROOT).setRole(ROOT).build()));
     var _ = run(store, new AuthCommand.Enable(AuthEnableRequest.getDefaultInstance()));
-    LOG.info("turned on authentication, with root's password from --root-password-file");
+    LOG.info("turned on authentication, with the configured password for root");
   }
 
   /** Runs a command, and returns false if the user or role that it adds already exists. */
@@ -82,7 +82,7 @@ final class RootUser {
         return false;
       }
       throw new StartException(
-          "--root-password-file: cannot turn on authentication: " + e.getCause(), e);
+          "cannot turn on authentication with root's password: " + e.getCause(), e);
     }
   }
 }

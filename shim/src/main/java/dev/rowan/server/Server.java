@@ -127,8 +127,9 @@ public final class Server implements AutoCloseable {
     parts.add(threads::shutdownNow);
     HealthMetrics checks = new HealthMetrics(metrics.registry());
     StartPages starting = new StartPages(checks, metrics.registry(), threads);
-    HttpPipeline clients = new HttpPipeline(Site.forClients(starting, access(config, () -> false)));
-    HttpPipeline monitors = new HttpPipeline(Site.forMetrics(starting));
+    HttpOrigins accessAtStart = access(config, () -> false);
+    HttpPipeline clients = new HttpPipeline(Site.forClients(starting, accessAtStart));
+    HttpPipeline monitors = new HttpPipeline(Site.forMetrics(starting, accessAtStart));
     TlsContexts tls = config.tls() == null ? null : parts.add(TlsContexts.open(config.tls()));
     ClientPort port = parts.add(new ClientPort(portConfig(config, tls), loops, tracers, clients));
     clientUrls = addresses.listen();
@@ -180,9 +181,9 @@ public final class Server implements AutoCloseable {
     store.beginServing();
     port.begin(services);
     Console console = config.isOn(Flag.ENABLE_CONSOLE) ? new Console() : null;
-    clients.serve(
-        Site.forClients(pages, gateway, console, access(config, storeServices::authEnabled)));
-    monitors.serve(Site.forMetrics(pages));
+    HttpOrigins access = access(config, storeServices::authEnabled);
+    clients.serve(Site.forClients(pages, gateway, console, access));
+    monitors.serve(Site.forMetrics(pages, access));
     if (reusePort) {
       listen(port, addresses, monitors);
     }
@@ -235,8 +236,8 @@ public final class Server implements AutoCloseable {
   }
 
   /**
-   * Logs an error if the store exceeds its quota. This can happen after an import, because kine has
-   * no quota and the import doesn't enforce one.
+   * Logs an error if the store exceeds its quota. This can happen after {@code rowan import} or
+   * {@code rowan restore}, which don't know the server's quota.
    */
   private static void reportIfOverQuota(Store store) {
     long quotaBytes = store.status().getDbSizeQuota();
@@ -318,6 +319,7 @@ public final class Server implements AutoCloseable {
     return new HttpOrigins(
         config.http().origins(),
         config.http().hosts(),
+        config.addresses().hostNames(),
         () -> config.isOn(Flag.CLIENT_CERT_AUTH) && authEnabled.getAsBoolean());
   }
 

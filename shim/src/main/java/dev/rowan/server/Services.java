@@ -15,6 +15,7 @@ import dev.rowan.backup.continuous.BackupConfig;
 import dev.rowan.backup.continuous.BackupStatus;
 import dev.rowan.backup.snapshot.Snapshots;
 import dev.rowan.base.etcd.Version;
+import dev.rowan.net.tls.TlsConfig;
 import dev.rowan.proto.rowanpb.FollowState;
 import dev.rowan.proto.rowanpb.MemberStatus;
 import dev.rowan.proto.rowanpb.ServerStatus;
@@ -26,6 +27,7 @@ import dev.rowan.store.Store;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.model.Leadership;
+import dev.rowan.store.model.ResourceName;
 import dev.rowan.store.request.Credentials;
 import dev.rowan.telemetry.metrics.HealthMetrics;
 import dev.rowan.telemetry.metrics.Metrics;
@@ -134,18 +136,29 @@ final class Services {
    * @param threads the executor on which metrics are collected
    */
   Pages pages(Metrics metrics, HealthMetrics checks, Executor threads) {
-    store.resourceMetrics(this::isPublic).forEach(metrics.registry()::register);
+    store.resourceMetrics(this::publicPart).forEach(metrics.registry()::register);
     Health health =
         new Health(store::whenHealthy, store::view, store::alarms, store.leadership(), checks);
     var versions = new Pages.Versions(Version.ETCD, Version.ETCD_CLUSTER, Version.ETCD_STORAGE);
     return new Pages(health, metrics.registry(), threads, () -> versions, this::raftStatus);
   }
 
-  /** Returns whether /metrics, which requires no login, may expose the given key prefix. */
-  private boolean isPublic(String prefix) {
-    return !authEnabled()
-        || config.http().metricsPrefixes().stream()
-            .anyMatch(each -> each.equals("*") || prefix.startsWith(each));
+  /**
+   * Returns the part of a key prefix that /metrics, which requires no login, may expose. The result
+   * is empty if the prefix must stay hidden.
+   */
+  private String publicPart(String prefix) {
+    TlsConfig tls = config.tls();
+    if (!authEnabled() && (tls == null || !tls.clients().required())) {
+      return prefix;
+    }
+    List<String> listed = config.http().metricsPrefixes();
+    if (listed == null) {
+      return ResourceName.ofKubernetes(prefix);
+    }
+    return listed.stream().anyMatch(each -> each.equals("*") || prefix.startsWith(each))
+        ? prefix
+        : "";
   }
 
   /** Returns the fields of etcd's Raft status that are meaningful in Rowan. */

@@ -46,7 +46,7 @@ record StartContext(
    * @param member the quorum configuration, or null if the server isn't a member of a quorum
    */
   Startup startup(@Nullable QuorumConfig member) {
-    return new Startup(config, member, pages, stopRequested);
+    return new Startup(config, member, host.memory(), pages, stopRequested);
   }
 
   /**

@@ -49,6 +49,7 @@ import dev.rowan.store.host.Host;
 import dev.rowan.store.host.ResponseMemory;
 import dev.rowan.store.host.Scheduler;
 import dev.rowan.store.host.Threads;
+import dev.rowan.store.model.HistoryReach;
 import dev.rowan.store.model.Leadership;
 import dev.rowan.store.model.Origin;
 import dev.rowan.store.model.StoreView;
@@ -70,6 +71,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -529,13 +531,20 @@ public final class Store implements AutoCloseable {
         .setHistoryBytes(parts.historyBytes.getAsLong());
   }
 
+  /** Returns how far back the history reaches, as last measured. */
+  public HistoryReach historyReach() {
+    return parts.historyReach.get();
+  }
+
   /**
-   * Returns collectors that export the data of {@link #resources} as metrics. A prefix appears in
-   * the metrics only if {@code shown} accepts it.
+   * Returns collectors that export the data of {@link #resources} as metrics.
+   *
+   * @param shown returns the part of a prefix that may appear in the metrics, which may be empty
    */
-  public List<MultiCollector> resourceMetrics(Predicate<String> shown) {
+  public List<MultiCollector> resourceMetrics(UnaryOperator<String> shown) {
     return List.of(
-        new ResourceMetrics(() -> parts.resources.forMetrics(shown)),
+        new ResourceMetrics(
+            () -> parts.resources.forMetrics(prefix -> shown.apply(prefix).equals(prefix))),
         new QuotaMetrics(parts.quotaReport::state, shown));
   }
 

@@ -38,6 +38,7 @@ import dev.rowan.store.maintenance.Quota;
 import dev.rowan.store.maintenance.SizeRefresh;
 import dev.rowan.store.maintenance.StoreSize;
 import dev.rowan.store.model.HistoryConfig;
+import dev.rowan.store.model.HistoryReach;
 import dev.rowan.store.model.Leadership;
 import dev.rowan.store.model.MirrorRows;
 import dev.rowan.store.quota.EarlyCompaction;
@@ -60,6 +61,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -105,6 +107,7 @@ final class StoreParts {
   volatile Runnable headMoved = () -> {};
 
   volatile LongSupplier historyBytes = () -> 0;
+  volatile Supplier<HistoryReach> historyReach = () -> HistoryReach.UNKNOWN;
 
   /** Null unless other instances also append to the log. */
   final @Nullable Sharing sharing;
@@ -342,6 +345,17 @@ final class StoreParts {
     threads.every(HistoryExpiry.PERIOD, expiry::check);
     host.metrics()
         .gauge("rowan_history_bytes", "Bytes of the history's keys and values.", expiry::bytes);
+    historyReach = expiry::reach;
+    host.metrics()
+        .gauge(
+            "rowan_history_reach_seconds",
+            "Age of the oldest state that the history can restore.",
+            () -> expiry.reach().millis(host.clock().millis()) / 1000);
+    host.metrics()
+        .gauge(
+            "rowan_history_shortened",
+            "Whether the history has lost changes within its retention period.",
+            () -> expiry.reach().shortened() ? 1 : 0);
   }
 
   /**

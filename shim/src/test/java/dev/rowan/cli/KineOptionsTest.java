@@ -51,13 +51,13 @@ class KineOptionsTest {
   }
 
   @Test
-  void defaultsMatchThoseOfKine() throws UsageException {
+  void defaultsMatchThoseOfKineExceptForTheAddress() throws UsageException {
     Endpoint file = new Endpoint.Sqlite(Path.of("./db/state.db"));
 
     assertThat(config(""))
         .isEqualTo(
             nativeConfig(
-                    "--endpoint=sqlite://./db/state.db --listen-client-urls=http://0.0.0.0:2379"
+                    "--endpoint=sqlite://./db/state.db --listen-client-urls=http://127.0.0.1:2379"
                         + " --listen-metrics-urls=http://0.0.0.0:8080 --log-format=console"
                         + " --watch-progress-notify-interval=5s --max-request-bytes=3145728"
                         + " --quota-policy=fair")
@@ -156,7 +156,11 @@ class KineOptionsTest {
     String files = "--server-cert-file=/c --server-key-file=/k";
 
     assertThat(config(files).addresses().listen())
+        .containsExactly(URI.create("https://127.0.0.1:2379"));
+    assertThat(config(files + " --trusted-ca-file=/ca").addresses().listen())
         .containsExactly(URI.create("https://0.0.0.0:2379"));
+    assertThatThrownBy(() -> config("--trusted-ca-file=/ca"))
+        .hasMessageStartingWith("--trusted-ca-file needs --server-cert-file");
     assertThat(config(files).addresses().metrics())
         .containsExactly(URI.create("https://0.0.0.0:8080"));
     assertThat(config(files + " --metrics-ignore-tls-config").addresses().metrics())

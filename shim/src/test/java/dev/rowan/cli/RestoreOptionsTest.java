@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rowan.backup.snapshot.RestoreSource;
+import dev.rowan.backup.snapshot.RevisionBump;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.quorum.SeededMember;
 import dev.rowan.server.config.UsageException;
@@ -25,7 +26,9 @@ class RestoreOptionsTest {
   }
 
   private static Invocation restore(String file, boolean skipHashCheck, String sqlite) {
-    return restore(new RestoreSource(Path.of(file), skipHashCheck, 0), sqlite);
+    return restore(
+        new RestoreSource(Path.of(file), null, skipHashCheck, new RevisionBump.Derived(0, false)),
+        sqlite);
   }
 
   private static Invocation restore(RestoreSource from, String sqlite) {
@@ -90,8 +93,7 @@ class RestoreOptionsTest {
       delimiter = '|',
       value = {
         "restore|restore needs the path of a snapshot",
-        "restore a --bump-revision=5|must be used together",
-        "restore a --mark-compacted|must be used together",
+        "restore a --bump-revision=0 --mark-compacted|--mark-compacted needs a raised revision",
         "restore a --bump-revision=-5|\"-5\" is not 0 or a number above 0",
         "restore a b|restore: unexpected argument \"b\"",
         "restore a postgres://u:p@h/d|restore: unexpected argument \"postgres://…\"",

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.RestoreSource;
+import dev.rowan.backup.snapshot.RevisionBump;
 import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.server.config.UsageException;
@@ -103,13 +104,13 @@ class TransferOptionsTest {
 
   /** The flag has the same meaning as in etcd and etcdutl. */
   @ParameterizedTest
-  @ValueSource(strings = {"import --from /etcd", "restore /etcd"})
+  @ValueSource(strings = {"import --from /etcd", "restore /etcd --bump-revision=0"})
   void walDirFlagSetsEtcdWalDirectory(String line) throws Exception {
     Invocation.RestoreJob restore =
         (Invocation.RestoreJob) parse(line + " --wal-dir /log --data-dir /d");
 
     assertThat(restore.from())
-        .isEqualTo(new RestoreSource(Path.of("/etcd"), Path.of("/log"), false, 0));
+        .isEqualTo(new RestoreSource(Path.of("/etcd"), Path.of("/log"), false, RevisionBump.NONE));
   }
 
   @ParameterizedTest

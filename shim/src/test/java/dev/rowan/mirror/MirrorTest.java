@@ -253,7 +253,13 @@ class MirrorTest {
     assertThat(command(0, List.of("show", "a", "--at=2", "--endpoints=" + mirror.url())))
         .contains("old");
     mirror.stop();
-    command(0, List.of("restore", archive, "--data-dir=" + directory.resolve("restored")));
+    command(
+        0,
+        List.of(
+            "restore",
+            archive,
+            "--bump-revision=0",
+            "--data-dir=" + directory.resolve("restored")));
     Running restored = start("restored", 0);
     assertThat(restored.get("a")).containsExactly("new");
     assertThat(restored.put("a", "its own")).isEqualTo(4);

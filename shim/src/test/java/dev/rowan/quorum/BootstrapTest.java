@@ -46,6 +46,47 @@ class BootstrapTest {
 
   private final List<String> asked = new ArrayList<>();
 
+  private Bootstrap.NewQuorumCheck newQuorum = () -> true;
+
+  @ParameterizedTest
+  @EnumSource(names = {"NEW", "AUTO"})
+  void lostStoreStopsANewQuorumButNotALateMember(Start start) throws Exception {
+    long clusterId = MemberIds.cluster(List.of(3L, -2L));
+    var serving = Map.of("b:3", new ClusterInfo(clusterId, members(started(B), added(3, A))));
+    var empty = Map.of("b:3", new ClusterInfo(clusterId, members()));
+    newQuorum =
+        () -> {
+          throw new StartException("lost");
+        };
+
+    running = empty;
+    assertThatThrownBy(() -> bootstrap(start, A, B)).hasMessage("lost");
+
+    running = serving;
+    assertThat(bootstrap(start, A, B).memberId()).isEqualTo(3);
+
+    running = empty;
+    newQuorum =
+        () -> {
+          running = serving;
+          throw new StartException("the others have just begun their backup");
+        };
+    assertThat(bootstrap(start, A, B).memberId()).isEqualTo(3);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"NEW", "AUTO"})
+  void memberWaitsForAnUnreadableArchiveOnlyUntilTheQuorumRuns(Start start) throws Exception {
+    long clusterId = MemberIds.cluster(List.of(3L, -2L));
+    running = Map.of("b:3", new ClusterInfo(clusterId, members()));
+    later.add(running);
+    later.add(Map.of("b:3", new ClusterInfo(clusterId, members(started(B), added(3, A)))));
+    newQuorum = () -> false;
+
+    assertThat(bootstrap(start, A, B).memberId()).isEqualTo(3);
+    assertThat(later).isEmpty();
+  }
+
   @Test
   void joiningMemberTriesEveryUrlOfUnnamedPeers() throws Exception {
     Member unnamed =
@@ -474,6 +515,7 @@ class BootstrapTest {
             running = more ? later.remove() : running;
             return more;
           }
-        });
+        },
+        newQuorum);
   }
 }

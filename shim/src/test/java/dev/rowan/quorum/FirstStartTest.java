@@ -168,7 +168,7 @@ class FirstStartTest {
   private RaftConfig start(String flags) throws Exception {
     QuorumConfig config = requireNonNull(((Invocation.Serve) parse(flags)).config().quorum());
     new FirstStart(config, file(), _ -> answer).prepare();
-    return Bootstrap.raft(config, null, _ -> answer);
+    return Bootstrap.raft(config, null, _ -> answer, () -> true);
   }
 
   private Path file() {

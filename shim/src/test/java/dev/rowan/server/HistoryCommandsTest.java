@@ -206,6 +206,27 @@ class HistoryCommandsTest {
   }
 
   @Test
+  void sinceBeforeTheHistoryRestoresOnlyDeletionsThatItHasRecorded() throws Exception {
+    withServer(
+        (channel, at) -> {
+          put(channel, "/config/untimed", "one");
+          delete(channel, "/config/untimed");
+          assertThat(run("undelete", "/config/", "--since=2h", at).err()).contains("no timestamps");
+        },
+        "--history-retention=0s");
+
+    withServer((channel, at) -> {
+      put(channel, "/config/recorded", "two");
+      delete(channel, "/config/recorded");
+
+      Output plan = run("undelete", "/config/", "--since=2h", at);
+
+      assertThat(plan.out()).contains("/config/recorded").doesNotContain("untimed");
+      assertThat(plan.err()).contains("Beginning there");
+    });
+  }
+
+  @Test
   void undeleteKeepsLeaseUnlessAskedToDropIt() throws Exception {
     withServer((channel, at) -> {
       var leases = LeaseGrpc.newBlockingStub(channel);

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.api.http.RawConnection;
 import dev.rowan.embed.EmbeddedRowan;
+import dev.rowan.harness.Ports;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,13 +18,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 class OtherOriginsTest {
   private static final String OTHER = "Origin: https://other.example\r\n";
 
+  private static final String OWN_NAME = "--advertise-client-urls=http://rowan.example:2379";
+
   private static EmbeddedRowan serverWithCors;
 
   @TempDir Path directory;
 
   @BeforeAll
   static void start(@TempDir Path shared) throws Exception {
-    serverWithCors = SingleServer.start(shared, "--cors=https://Pages.example:443");
+    serverWithCors = SingleServer.start(shared, "--cors=https://Pages.example:443", OWN_NAME);
   }
 
   @AfterAll
@@ -65,18 +67,38 @@ class OtherOriginsTest {
     }
   }
 
-  @Test
-  void everyOriginIsAllowedByDefaultAsInEtcd() throws Exception {
-    try (EmbeddedRowan server = SingleServer.start(directory)) {
-      assertThat(post(server, "/v3/kv/range", OTHER)).contains(" 200 ", "allow-origin: *");
+  @ParameterizedTest
+  @CsvSource({
+    // The columns are a flag, the Host header, another header, and the expected status.
+    "--name=default, rebound.example, Origin: http://rebound.example, 421",
+    "--name=default, rebound.example, User-Agent: Mozilla/5.0, 421",
+    "--name=default, localhost.rebound.example, Sec-Fetch-Site: same-origin, 421",
+    "--name=default, rebound.example, User-Agent: curl/8, 200",
+    "--name=default, LocalHost:2379, Origin: http://localhost:2379, 200",
+    "--name=default, 127.0.0.1, Origin: http://127.0.0.1, 200",
+    "--name=default, [::1]:2379, Origin: http://[::1]:2379, 200",
+    "--cors=https://proxy.example, proxy.example, User-Agent: Mozilla/5.0, 200",
+    "--host-whitelist=*, rebound.example, Origin: http://rebound.example, 200"
+  })
+  void browserReachesLoopbackOnlyUnderTheServersOwnNames(
+      String flag, String host, String header, int status) throws Exception {
+    URI metrics = URI.create("http://127.0.0.1:" + Ports.free());
+    String headers = " HTTP/1.1\r\nHost: " + host + "\r\n" + header + "\r\n";
+    try (EmbeddedRowan server =
+        SingleServer.start(directory, flag, "--listen-metrics-urls=" + metrics)) {
+      assertThat(
+              send(
+                  server.clientUrl(),
+                  "POST /v3/maintenance/status" + headers + "Content-Length: 2\r\n\r\n{}"))
+          .contains(" " + status + " ");
+      assertThat(send(metrics, "GET /metrics" + headers + "\r\n")).contains(" " + status + " ");
     }
   }
 
   @ParameterizedTest
   @CsvSource({"--name=default, 403", "--cors=, 403", "--cors=*, 200"})
-  void enablingConsoleBlocksOtherOriginsUnlessCorsAllowsThem(String flag, int status)
-      throws Exception {
-    try (EmbeddedRowan server = SingleServer.start(directory, "--enable-console", flag)) {
+  void otherOriginsAreRejectedUnlessCorsAllowsThem(String flag, int status) throws Exception {
+    try (EmbeddedRowan server = SingleServer.start(directory, OWN_NAME, flag)) {
       assertThat(post(server, "/v3/kv/range", OTHER)).contains(" " + status + " ");
       assertThat(send(server, "GET /metrics", OTHER + "\r\n").contains("allow-origin"))
           .isEqualTo(status == 200);
@@ -99,11 +121,12 @@ class OtherOriginsTest {
 
   /** Sends a request and returns the status line and headers of the response. */
   private static String send(EmbeddedRowan server, String line, String rest) throws Exception {
-    URI url = server.clientUrl();
+    return send(server.clientUrl(), line + " HTTP/1.1\r\nHost: rowan.example:2379\r\n" + rest);
+  }
+
+  private static String send(URI url, String request) throws Exception {
     try (var connection = new RawConnection(new InetSocketAddress(url.getHost(), url.getPort()))) {
-      return connection
-          .send(line + " HTTP/1.1\r\nHost: rowan.example:2379\r\n" + rest)
-          .readUntil("\r\n\r\n");
+      return connection.send(request).readUntil("\r\n\r\n");
     }
   }
 }

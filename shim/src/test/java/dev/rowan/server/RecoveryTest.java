@@ -145,7 +145,8 @@ class RecoveryTest {
 
     assertThat(run("export", snapshot, data("a"))).contains("exported", "one member's copy");
 
-    assertThat(run("restore", snapshot, data("restored"))).contains("restored");
+    assertThat(run("restore", snapshot, "--bump-revision=0", data("restored")))
+        .contains("restored");
     assertThat(run("show", "k", data("restored"))).isEqualTo("new\n");
     assertThat(run("show", "k", data("a"))).isEqualTo("old\n");
     try (Stream<Path> files = Files.walk(directory.resolve("a/raft"))) {

@@ -73,7 +73,8 @@ class StoppedMemberTest {
 
     assertThat(run("export", file, "--at=2", "--data-dir=" + directory)).startsWith("exported");
 
-    assertThat(run("restore", file, "--endpoint=" + url("copy.db"))).contains("restored");
+    assertThat(run("restore", file, "--bump-revision=0", "--endpoint=" + url("copy.db")))
+        .contains("restored");
     assertThat(run("show", "greeting", "--endpoint=" + url("copy.db"))).isEqualTo("hello\n");
   }
 

@@ -3,6 +3,7 @@ package dev.rowan.dialects.sqlite;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.Schema;
 import dev.rowan.support.FileErrors;
+import dev.rowan.support.PrivateFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -14,14 +15,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteOpenMode;
@@ -31,10 +29,6 @@ import org.sqlite.SQLiteOpenMode;
  * configures the connections to it.
  */
 final class DatabaseFile implements AutoCloseable {
-  static final Set<PosixFilePermission> FILE_MODE = PosixFilePermissions.fromString("rw-------");
-  private static final Set<PosixFilePermission> DIRECTORY_MODE =
-      PosixFilePermissions.fromString("rwx------");
-
   /** How long a call waits for a lock held by another program, such as a backup tool. */
   private static final int BUSY_TIMEOUT_MILLIS = 5_000;
 
@@ -121,6 +115,8 @@ final class DatabaseFile implements AutoCloseable {
         if (SqliteFileCheck.check(path)) {
           file.create();
         }
+        // A restored copy may have a wider mode, which SQLite would pass on to the WAL.
+        KineFile.withCompanions(path).forEach(PrivateFiles::restrict);
         // Detect another server before migrating. The checkpointer later holds this lock.
         FileLock.lockDatabase(path).close();
         file.fileKey = key(path);
@@ -192,7 +188,7 @@ final class DatabaseFile implements AutoCloseable {
     if (directory == null) {
       throw new IOException("not a file name");
     }
-    Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(DIRECTORY_MODE));
+    Files.createDirectories(directory, PrivateFiles.DIRECTORY);
     return directory.toRealPath().resolve(absolute.getFileName());
   }
 
@@ -204,7 +200,7 @@ final class DatabaseFile implements AutoCloseable {
    */
   private void create() throws LogException, IOException {
     if (!Files.exists(path)) {
-      Files.createFile(path, PosixFilePermissions.asFileAttribute(FILE_MODE));
+      Files.createFile(path, PrivateFiles.FILE);
     }
     SQLiteConfig config = new SQLiteConfig();
     config.setPageSize(PAGE_BYTES);

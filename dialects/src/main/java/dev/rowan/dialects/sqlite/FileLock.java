@@ -1,6 +1,7 @@
 package dev.rowan.dialects.sqlite;
 
 import dev.rowan.dialects.LogException;
+import dev.rowan.support.PrivateFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -11,7 +12,6 @@ import java.nio.file.LinkOption;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -77,9 +77,7 @@ final class FileLock implements AutoCloseable {
       Path file = database.resolveSibling(database.getFileName() + SUFFIX);
       // Leave the permissions of an existing lock file unchanged, because it may belong to another
       // user and only the owner can change them.
-      channel =
-          FileChannel.open(
-              file, OPTIONS, PosixFilePermissions.asFileAttribute(DatabaseFile.FILE_MODE));
+      channel = FileChannel.open(file, OPTIONS, PrivateFiles.FILE);
       if (channel.tryLock() == null) {
         throw inUse(database, "the process with pid " + Files.readString(file).strip());
       }

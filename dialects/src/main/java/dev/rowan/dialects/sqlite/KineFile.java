@@ -1,11 +1,10 @@
 package dev.rowan.dialects.sqlite;
 
-import static java.util.Objects.requireNonNull;
-
 import dev.rowan.dialects.KineSummary;
 import dev.rowan.dialects.LogException;
 import dev.rowan.support.DurableFiles;
 import dev.rowan.support.FileErrors;
+import dev.rowan.support.PrivateFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
@@ -26,6 +25,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteOpenMode;
@@ -39,18 +40,18 @@ import org.sqlite.SQLiteOpenMode;
  * resume:
  *
  * <pre>
- *                 state.db  state.db.kine  state.db.rowan  state.db.rowan.link
- * before          kine      -              store           -
- * prepare link    kine      -              store           to state.db
- * keep kine's     kine      kine           store           to state.db
- * move the store  store     kine           -               to state.db
- * publish link    store     kine           to state.db     -
+ *                 state.db  state.db.kine  state.db.rowan
+ * before          kine      -              store
+ * keep kine's     kine      kine           store
+ * move the store  store     kine           -
  * </pre>
  *
- * <p>The link exists for backup jobs that refer to the staging file. No link is created for a store
- * that was never served from there.
+ * <p>Nothing remains under the staging file's name, so that a backup job that still refers to it
+ * fails visibly. Release 0.2 left a link there, which {@link #tidy} deletes.
  */
 public final class KineFile {
+  private static final Logger LOG = LoggerFactory.getLogger(KineFile.class);
+
   private static final String STAGING = ".rowan";
   private static final String WAL = "-wal";
 
@@ -70,7 +71,6 @@ public final class KineFile {
 
   private final Path named;
   private final Path staging;
-  private final Path pendingLink;
   private final Runnable afterStep;
 
   /**
@@ -91,7 +91,6 @@ public final class KineFile {
   KineFile(Path named, Runnable afterStep) {
     this.named = named;
     this.staging = withSuffix(named, STAGING);
-    this.pendingLink = withSuffix(staging, ".link");
     this.afterStep = afterStep;
   }
 
@@ -165,10 +164,10 @@ public final class KineFile {
           }
         }
       }
-      if (Files.notExists(staging)) {
-        publishLink();
+      if (!isLinked() && Files.isSymbolicLink(withSuffix(staging, WAL))) {
+        // Otherwise a store that is restored to the staging file would use the other file's WAL.
+        Files.delete(withSuffix(staging, WAL));
       }
-      linkWal();
     } catch (IOException | SQLException e) {
       throw new LogException.Unavailable("recovering " + named + ": " + e, e);
     }
@@ -195,6 +194,30 @@ public final class KineFile {
   }
 
   /**
+   * Deletes any links to the store under the staging file's name, which tar and rsync would save
+   * without the data, and makes kine's preserved files private. Called once the store is open.
+   */
+  public void tidy() {
+    try {
+      if (isLinked()) {
+        Files.delete(staging);
+      }
+      for (String suffix : List.of(WAL, ".link")) {
+        if (Files.isSymbolicLink(withSuffix(staging, suffix))) {
+          Files.delete(withSuffix(staging, suffix));
+        }
+      }
+    } catch (IOException e) {
+      LOG.atWarn()
+          .addKeyValue("error", FileErrors.describe(e))
+          .log("cannot delete the link under the store's former name; a backup of it has no data");
+    }
+    for (int number = latestPreservedNumber(); number > 0; number--) {
+      PrivateFiles.restrict(preservedFile(number));
+    }
+  }
+
+  /**
    * Deletes the staging file and its companions, so that a store can be built there.
    *
    * @return false if {@code check} fails, in which case nothing was changed
@@ -216,13 +239,12 @@ public final class KineFile {
   /**
    * Preserves kine's file under another name, and replaces it with the staging file.
    *
-   * @param link whether the store must remain reachable under the staging file's name
    * @return false if {@code check} fails or kine has written in the meantime, in which case nothing
    *     was moved
    * @throws LogException if another process has one of the files open, or a step fails. The data in
    *     both files remains intact
    */
-  public boolean replace(boolean link, Check check) throws LogException {
+  public boolean replace(Check check) throws LogException {
     Path file = target(named);
     try (FileLock _ = FileLock.takeToReplace(file);
         FileLock _ = FileLock.takeToReplace(target(staging))) {
@@ -239,7 +261,7 @@ public final class KineFile {
       // one file.
       exclusive(target(staging)).close();
       if (ReadOnlyFile.isMissing(file)) {
-        swap(file, false, link);
+        swap(file, false);
         return true;
       }
       if (before != null) {
@@ -253,7 +275,7 @@ public final class KineFile {
         }
         boolean unchanged = Objects.equals(before, ReadOnlyFile.kine(kine));
         if (unchanged) {
-          swap(file, !isCopy, link);
+          swap(file, !isCopy);
         }
         return unchanged;
       }
@@ -264,19 +286,13 @@ public final class KineFile {
     }
   }
 
-  private void swap(Path file, boolean keep, boolean link) throws IOException {
-    if (link && !Files.isSymbolicLink(pendingLink)) {
-      Files.createSymbolicLink(pendingLink, named.getFileName());
-      sync(pendingLink);
-    }
+  private void swap(Path file, boolean keep) throws IOException {
     if (keep) {
       keep(file);
     }
     // Delete any leftover WAL, because SQLite would apply it to the store.
     deleteCompanions(file);
     moveStaging(file);
-    publishLink();
-    linkWal();
     Files.deleteIfExists(withSuffix(staging, FileLock.SUFFIX));
   }
 
@@ -315,27 +331,6 @@ public final class KineFile {
       }
       rename(next, file);
       Files.delete(staging);
-    }
-  }
-
-  private void publishLink() throws IOException {
-    if (Files.isSymbolicLink(pendingLink)) {
-      rename(pendingLink, staging);
-    }
-  }
-
-  /**
-   * Maintains a symlink to the WAL next to the staging symlink. Litestream and other online backup
-   * tools need it, because they derive the WAL's path from the database's path.
-   */
-  private void linkWal() throws IOException {
-    Path wal = withSuffix(staging, WAL);
-    if (!isLinked() && Files.isSymbolicLink(wal)) {
-      Files.delete(wal);
-    } else if (isLinked() && Files.notExists(wal, LinkOption.NOFOLLOW_LINKS)) {
-      Path directory = target(wal).getParent();
-      Files.createSymbolicLink(
-          wal, requireNonNull(directory).relativize(withSuffix(target(named), WAL)));
     }
   }
 

@@ -91,16 +91,16 @@ final class KineFileTest {
 
       crashed = crashesAfter(crashes, file);
       kineFile.recover();
-      if (!kineFile.isLinked()) {
-        assertThat(kineFile.replace(true, () -> true)).isTrue();
+      if (Files.exists(kineFile.staging())) {
+        assertThat(kineFile.replace(() -> true)).isTrue();
       }
 
       assertThat(store(file)).isEqualTo(store);
-      assertThat(Files.readSymbolicLink(kineFile.staging())).hasToString("state.db");
+      assertThat(Files.exists(kineFile.staging(), LinkOption.NOFOLLOW_LINKS)).isFalse();
       assertThat(ReadOnlyFile.findKine(directory.resolve("state.db.kine"))).isEqualTo(KINE);
       assertThat(directory.resolve("state.db.kine.2")).doesNotExist();
     }
-    assertThat(crashes).as("four steps, and a run without a crash").isEqualTo(5);
+    assertThat(crashes).as("two steps, and a run without a crash").isEqualTo(3);
   }
 
   private static boolean crashesAfter(int steps, Path file) throws LogException {
@@ -112,7 +112,7 @@ final class KineFileTest {
           }
         };
     try {
-      return !new KineFile(file, crash).replace(true, () -> true);
+      return !new KineFile(file, crash).replace(() -> true);
     } catch (Crash e) {
       return true;
     }
@@ -135,7 +135,7 @@ final class KineFileTest {
       }
     }
 
-    assertThat(new KineFile(named).replace(false, () -> true)).isTrue();
+    assertThat(new KineFile(named).replace(() -> true)).isTrue();
 
     assertThat(store(named)).isNotNull().isEqualTo(store);
     assertThat(ReadOnlyFile.findKine(dir.resolve("state.db.kine"))).isEqualTo(KINE);
@@ -150,7 +150,7 @@ final class KineFileTest {
     try (Connection idle = connect(named)) {
       execute(idle, "SELECT * FROM kine");
 
-      assertThatThrownBy(() -> new KineFile(named).replace(true, () -> true))
+      assertThatThrownBy(() -> new KineFile(named).replace(() -> true))
           .hasMessageContaining("another process has " + named + " open");
     }
 
@@ -169,7 +169,7 @@ final class KineFileTest {
             .start();
 
     try {
-      assertThatThrownBy(() -> new KineFile(named).replace(true, () -> true))
+      assertThatThrownBy(() -> new KineFile(named).replace(() -> true))
           .hasMessageContaining("another process has " + named + " open");
     } finally {
       holder.destroy();
@@ -186,8 +186,8 @@ final class KineFileTest {
           return true;
         };
 
-    assertThat(new KineFile(named).replace(true, () -> false)).isFalse();
-    assertThat(new KineFile(named).replace(true, racing)).isFalse();
+    assertThat(new KineFile(named).replace(() -> false)).isFalse();
+    assertThat(new KineFile(named).replace(racing)).isFalse();
 
     assertThat(ReadOnlyFile.findKine(named)).isEqualTo(new KineSummary(2, 2));
   }
@@ -197,14 +197,14 @@ final class KineFileTest {
     var file = new KineFile(named);
     writeKine(named);
     var _ = writeStore(staging);
-    assertThat(file.replace(true, () -> true)).isTrue();
+    assertThat(file.replace(() -> true)).isTrue();
     Files.delete(named);
     writeKine(named);
     writeKine(named);
 
     assertThat(file.clearStaging(() -> true)).isTrue();
     StoreSummary second = writeStore(staging);
-    assertThat(file.replace(false, () -> true)).isTrue();
+    assertThat(file.replace(() -> true)).isTrue();
 
     assertThat(store(named)).isEqualTo(second);
     assertThat(ReadOnlyFile.findKine(dir.resolve("state.db.kine"))).isEqualTo(KINE);
@@ -218,7 +218,7 @@ final class KineFileTest {
     writeKine(named);
     var _ = writeStore(staging);
 
-    assertThat(new KineFile(named).replace(false, () -> true)).isTrue();
+    assertThat(new KineFile(named).replace(() -> true)).isTrue();
 
     assertThat(new KineFile(named).preservedFile()).hasFileName("state.db.kine.3");
   }
@@ -230,10 +230,10 @@ final class KineFileTest {
     Files.createSymbolicLink(named, real);
     StoreSummary store = writeStore(staging);
 
-    assertThat(new KineFile(named).replace(true, () -> true)).isTrue();
+    assertThat(new KineFile(named).replace(() -> true)).isTrue();
 
     assertThat(named).isSymbolicLink();
-    assertThat(store(real)).isEqualTo(store).isEqualTo(store(staging));
+    assertThat(store(real)).isEqualTo(store);
   }
 
   @Test
@@ -245,7 +245,7 @@ final class KineFileTest {
     StoreSummary store = writeStore(big);
     Files.createSymbolicLink(staging, dir.relativize(big));
 
-    assertThat(new KineFile(named).replace(true, () -> true)).isTrue();
+    assertThat(new KineFile(named).replace(() -> true)).isTrue();
 
     assertThat(store(named)).isEqualTo(store).isEqualTo(store(staging)).isEqualTo(store(big));
   }

@@ -83,7 +83,7 @@ final class BackendsBackupIT {
     assertThat(server.process().terminate()).isZero();
 
     String endpoint = Rowan.newFile();
-    assertThat(Embedded.output("restore", url(), "--endpoint=" + endpoint))
+    assertThat(Embedded.output("restore", url(), "--bump-revision=0", "--endpoint=" + endpoint))
         .contains("1 leases, 1 users, 1 roles");
 
     assertThat(content(closeAfterTest(Rowan.over(endpoint)))).isEqualTo(expected);
@@ -218,7 +218,12 @@ final class BackendsBackupIT {
     for (int i = 0; i < 3; i++) {
       Path home = Server.newDirectory("restored-member");
       Embedded.output(
-          "restore", url(), "--name=m" + i, cluster, "--data-dir=" + home.resolve("data"));
+          "restore",
+          url(),
+          "--bump-revision=0",
+          "--name=m" + i,
+          cluster,
+          "--data-dir=" + home.resolve("data"));
       restored.add(
           closeAfterTest(
               Rowan.member(

@@ -385,7 +385,11 @@ final class S3BackupIT {
     Exec restored =
         run(
             Stream.concat(
-                    Stream.of("restore", url, "--data-dir=" + directory.resolve("restored")),
+                    Stream.of(
+                        "restore",
+                        url,
+                        "--bump-revision=0",
+                        "--data-dir=" + directory.resolve("restored")),
                     access.stream())
                 .toArray(String[]::new));
 

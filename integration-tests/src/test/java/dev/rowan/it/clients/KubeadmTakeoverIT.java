@@ -8,6 +8,7 @@ import com.google.gson.JsonParser;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
+import dev.rowan.it.Server;
 import dev.rowan.net.tls.Authority;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,8 +76,10 @@ final class KubeadmTakeoverIT {
             .results()
             .map(block -> block.group(1))
             .iterator();
+    Path archive = Server.newDirectory("archive").toAbsolutePath();
     variables =
         blocks.next()
+            + "BACKUP=file://%s BACKUP_KEY=%s\n".formatted(archive, "ab".repeat(32))
             + "DATABASE='%s' ROWAN=%s\n"
                 .formatted(database, list(rowans, node -> "https://" + node.ip + ":12379"));
     load.start(Integer.getInteger("rowan.takeover.rate", 200));
@@ -100,6 +103,7 @@ final class KubeadmTakeoverIT {
       System.out.print(run(nodes.subList(2, 3), blocks.next()));
       report("switch");
       run(nodes, blocks.next());
+      assertThat(run(nodes.subList(0, 1), blocks.next())).contains(": ok from ");
       awaitExpiryOfAnEvent();
       watch.check();
       assertThat(lists()).as("lists that kube-apiserver repeated").isEqualTo(lists);

@@ -152,7 +152,7 @@ final class LargeDeletionIT {
     await().until(() -> Embedded.output("backup", "list", url).contains("-" + revision + " "));
     assertThat(clients).allSatisfy(each -> assertThat(count(each)).isEqualTo(KEYS - limit));
     String restored = Rowan.newFile();
-    var _ = Embedded.output("restore", url, "--endpoint=" + restored);
+    var _ = Embedded.output("restore", url, "--bump-revision=0", "--endpoint=" + restored);
     try (Server server = Rowan.over(restored);
         Client reader = server.client()) {
       assertThat(count(reader)).isEqualTo(KEYS - limit);

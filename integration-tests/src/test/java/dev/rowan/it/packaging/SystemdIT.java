@@ -73,15 +73,14 @@ final class SystemdIT {
   }
 
   private static void secure(SystemdMachine machine) throws IOException {
+    machine.run(commands("security.md", "Create certificates"));
     machine.run(
-        """
-        openssl req -x509 -newkey rsa:2048 -nodes -quiet -days 365 -subj /CN=rowan -addext subjectAltName=IP:127.0.0.1 -keyout server.key -out server.crt
-        echo 'export ETCDCTL_ENDPOINTS=https://127.0.0.1:2379 ETCDCTL_CACERT=/root/server.crt' >env
-        """);
+        "echo export ETCDCTL_ENDPOINTS=https://127.0.0.1:2379 ETCDCTL_CACERT=/root/ca.crt"
+            + " ETCDCTL_CERT=/root/client.crt ETCDCTL_KEY=/root/client.key >env");
     machine.run(commands("install.md", "Certificates"));
 
     assertThat(machine.run("rowan status"))
-        .contains("--cert-file", "CN=rowan", "No problems found.");
+        .contains("--cert-file", "CN=server", "No problems found.");
   }
 
   private static void backUp(SystemdMachine machine) throws IOException {
@@ -130,7 +129,7 @@ final class SystemdIT {
     await()
         .untilAsserted(() ->
             assertThat(machine.exec("rowan status").output())
-                .contains("revision 10000000", "saved ", "No problems found."));
+                .contains("revision 10", "saved ", "No problems found."));
   }
 
   /** Gives the data to root, as a restore does, and runs the command that the log recommends. */

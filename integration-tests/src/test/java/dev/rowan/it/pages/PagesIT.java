@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Etcd;
+import dev.rowan.it.GoBinaries;
+import dev.rowan.it.GoProgram;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
-import dev.rowan.net.tls.Authority;
-import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -188,7 +188,12 @@ class PagesIT {
         Pattern.compile("(?s)sh -c '(rowan restore .*?)'")
             .matcher(Files.readString(Path.of("../charts/rowan/README.md")));
     assertThat(script.find()).isTrue();
-    String restore = "./" + script.group(1).replace("CLUSTER", "rowan-0=http://127.0.0.1:2380");
+    String restore =
+        "./"
+            + script
+                .group(1)
+                .replace("CLUSTER", "rowan-0=http://127.0.0.1:2380")
+                .replace("NUMBER", "1000");
     try (Server server = Rowan.overSqlite();
         PageShell shell = new PageShell("chart", server)) {
       String printed =
@@ -215,23 +220,56 @@ class PagesIT {
         PageShell shell = new PageShell("security", server)) {
       put(server, "/config/a");
       String printed = shell.run(blocks("docs/security.md"));
-
       assertThat(printed).contains("Authentication Enabled").endsWith("/config/a\nvalue\n");
+    }
+  }
+
+  /** Returns the first code block below a heading. */
+  private static String blockBelow(String page, String heading) throws IOException {
+    String text = Files.readString(ROOT.resolve(page));
+    Matcher block = Pattern.compile("(?ms)^```\\w+\n(.*?)^```$").matcher(text);
+    assertThat(block.find(text.indexOf("# " + heading + "\n"))).isTrue();
+    return block.group(1);
+  }
+
+  private static String createCertificates() throws IOException {
+    return blockBelow("docs/security.md", "Create certificates");
+  }
+
+  /** kinecheck connects with kine's packages, as K3s does, using the settings in K3s' recipe. */
+  @Test
+  void k3sConnectsWithTheDocumentedCertificatesAndNobodyElseDoes() throws Exception {
+    String k3s =
+        blockBelow("docs/systems/k3s.md", "K3s")
+            .replace("/etc/rancher/k3s/rowan/", "")
+            .replace("datastore-cafile:", "-cacert")
+            .replaceAll("datastore-(endpoint|cert|key)(file)?:", "-$1")
+            .replace('\n', ' ');
+    try (PageShell shell = new PageShell("k3s")) {
+      String printed =
+          shell.run(
+              createCertificates()
+                  + blockBelow("docs/security.md", "TLS").replace("0.0.0.0", "127.0.0.1").strip()
+                  + """
+                   &
+                  export ETCDCTL_ENDPOINTS=https://127.0.0.1:2379 ETCDCTL_CACERT=ca.crt
+                  until etcdctl --cert client.crt --key client.key endpoint health; do sleep 1; done
+                  %s %s
+                  etcdctl get a || echo "refused without a certificate"
+                  etcdctl --cert member.crt --key member.key get a || echo "refused as a member"
+                  """
+                      .formatted(GoBinaries.path(GoProgram.KINECHECK), k3s));
+      assertThat(printed).contains("ok\n", "refused without a certificate", "refused as a member");
     }
   }
 
   @Test
   void kamajiTenantCannotReadAnotherTenantsKeys() throws Exception {
-    Authority authority = new Authority();
     try (PageShell shell = new PageShell("kamaji")) {
-      Path directory = shell.directory();
-      Files.move(authority.writeRoot(directory), directory.resolve("ca.crt"));
-      write(directory, "server", authority.server());
-      for (String client : List.of("root", "blue", "green")) {
-        write(directory, client, authority.client(client));
-      }
+      String certificates =
+          createCertificates() + "for user in root blue green; do issue $user ca; done\n";
       String commands = blocks("docs/systems/kamaji.md");
-      String printed = shell.run(commands + TENANTS);
+      String printed = shell.run(certificates + commands + TENANTS);
 
       // The documented command must set these flags, because nothing else compacts the store and
       // all tenants share the quota.
@@ -240,12 +278,6 @@ class PagesIT {
           .contains("Authentication Enabled", "blue reads: hidden\n")
           .containsPattern("(?s)green reads: .*permission denied");
     }
-  }
-
-  private static void write(Path directory, String name, X509Bundle certificate)
-      throws IOException {
-    Files.move(
-        Authority.write(directory, name, certificate).getFirst(), directory.resolve(name + ".crt"));
   }
 
   @Test

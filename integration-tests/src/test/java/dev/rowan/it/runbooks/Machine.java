@@ -96,6 +96,11 @@ final class Machine implements AutoCloseable {
         List.of("sh", "-c", "cd \"$0\" && exec env \"$@\" " + localize(unit("ExecStart"))));
     command.add(Files.createDirectories(directory).toString());
     variables.forEach((variable, value) -> command.add(variable + "=" + value));
+    // The test's own client has no certificate, so it gets an additional URL.
+    command.add(
+        "ETCD_LISTEN_CLIENT_URLS="
+            + variables.get("ETCD_LISTEN_CLIENT_URLS")
+            + localize(",http://IP:1"));
     process = ServerProcess.start(command, dir.resolve("log"));
     return process;
   }
@@ -119,7 +124,7 @@ final class Machine implements AutoCloseable {
   }
 
   Server server() {
-    return new Server(name, Objects.requireNonNull(process), port(ip + ":2379"), dir);
+    return new Server(name, Objects.requireNonNull(process), port(ip + ":1"), dir);
   }
 
   @Override

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
@@ -40,6 +41,9 @@ final class Operator {
 
   /** The output of the last command. */
   private String printed = "";
+
+  /** The amount by which the restore raises the revision, as printed by its first attempt. */
+  private String number = "";
 
   Operator(Runbooks runbooks, List<Machine> machines) {
     this.runbooks = runbooks;
@@ -81,6 +85,12 @@ final class Operator {
         run(part, machine);
       }
     }
+  }
+
+  /** Stops a member, and follows instructions that reverse a row. */
+  void undo(String instructions, Machine machine) throws IOException {
+    machine.stop();
+    run(instructions, machine);
   }
 
   private List<Machine> named(String text) {
@@ -127,6 +137,13 @@ final class Operator {
       machine.start();
     } else if (code.contains("systemctl")) {
       throw new IllegalArgumentException("the test has no stand-in for " + code);
+    } else if (code.contains("NUMBER")) {
+      if (number.isEmpty()) {
+        String refusal =
+            shell(machine.localize(code.replace("--bump-revision NUMBER", "2>&1 || true")));
+        number = refusal.replaceFirst("(?s).*Add --bump-revision (\\d+).*", "$1");
+      }
+      execute(code.replace("NUMBER", number), machine);
     } else {
       printed =
           shell(machine.localize(code.contains(" ID") ? code.replace("ID", id(machine)) : code));
@@ -145,13 +162,20 @@ final class Operator {
   String shell(String command) {
     ProcessBuilder shell = new ProcessBuilder("sh", "-c", command).directory(directory.toFile());
     shell.environment().put("ETCDCTL_ENDPOINTS", endpoints());
+    Map.of("CACERT", "ca.crt", "CERT", "client.crt", "KEY", "client.key")
+        .forEach((variable, file) ->
+            shell
+                .environment()
+                .put(
+                    "ETCDCTL_" + variable,
+                    machines.getFirst().localize("/run/credentials/rowan.service/" + file)));
     return Exec.output(Etcdctl.prepare(shell));
   }
 
   private String endpoints() {
     return machines.stream()
         .filter(Machine::isRunning)
-        .map(machine -> machine.localize("http://IP:2379"))
+        .map(machine -> machine.localize("https://IP:2379"))
         .collect(joining(","));
   }
 }

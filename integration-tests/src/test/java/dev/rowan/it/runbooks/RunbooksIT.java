@@ -8,7 +8,6 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
-import dev.rowan.net.tls.Authority;
 import dev.rowan.proto.mvccpb.KeyValue;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -16,6 +15,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -42,6 +43,11 @@ final class RunbooksIT {
   RunbooksIT() throws IOException {
     runbooks = Runbooks.read();
     operator = new Operator(runbooks, machines);
+    Matcher certificates =
+        Pattern.compile("(?s)```sh\n(.*?)```")
+            .matcher(Files.readString(Path.of("../docs/security.md")));
+    assertThat(certificates.find()).isTrue();
+    operator.shell("cd " + credentials.toAbsolutePath() + "\n" + certificates.group(1));
   }
 
   @AfterEach
@@ -66,8 +72,8 @@ final class RunbooksIT {
 
   private void oneServerGrows() throws IOException {
     a.write(
-        Files.readAllLines(Path.of("../docs/install.md")).stream()
-            .filter(line -> line.matches("ETCD_\\w+_CLIENT_URLS=http://.*"))
+        runbooks.file().stream()
+            .filter(line -> !line.matches("ETCD_(NAME|DATA_DIR|\\w*(PEER|CLUSTER)\\w*)=.*"))
             .toList());
     a.start().awaitReady();
     write();
@@ -138,10 +144,17 @@ final class RunbooksIT {
   }
 
   private void theMembersChangeToTls() throws IOException {
-    Authority authority = new Authority();
-    Path certificate = Authority.write(credentials, "member", authority.server()).getFirst();
-    Files.move(certificate, credentials.resolve("member.crt"));
-    Files.move(authority.writeRoot(credentials), credentials.resolve("peers-ca.crt"));
+    for (Runbooks.Row step : runbooks.of("change-to-tls").reversed()) {
+      String undo =
+          step.run()
+              .replace("https", "http")
+              .replace("=true", "=false")
+              .replaceAll("=/run/credentials/[^`]*", "=");
+      for (Machine machine : machines) {
+        operator.undo(undo, machine);
+      }
+    }
+    assertThat(operator.shell("etcdctl member list")).contains(a.localize("http://IP:2380"));
 
     operator.follow("change-to-tls");
     assertQuorumHealthy();
@@ -168,7 +181,7 @@ final class RunbooksIT {
     for (Machine machine : machines) {
       assertThat(members)
           .containsPattern(
-              machine.localize("started, NAME, https?://IP:2380, http://IP:2379, false"));
+              machine.localize("started, NAME, https?://IP:2380, https://IP:2379, false"));
     }
     write();
   }

@@ -79,7 +79,9 @@ final class Tools {
   /** Returns the command-line arguments for {@code rowan restore}. */
   static String[] restore(Path snapshot, String endpoint, String... flags) {
     return Stream.concat(
-            Stream.of("restore", snapshot.toString(), "--endpoint=" + endpoint), Stream.of(flags))
+            Stream.of(
+                "restore", snapshot.toString(), "--endpoint=" + endpoint, "--bump-revision=0"),
+            Stream.of(flags))
         .toArray(String[]::new);
   }
 }

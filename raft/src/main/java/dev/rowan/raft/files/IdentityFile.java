@@ -5,6 +5,7 @@ import dev.rowan.raft.MemberIdentity;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.support.DurableFiles;
+import dev.rowan.support.PrivateFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -92,7 +93,7 @@ public final class IdentityFile {
   private static void store(Path directory, Properties properties) throws IOException {
     StringWriter text = new StringWriter();
     properties.store(text, null);
-    Files.createDirectories(directory);
+    Files.createDirectories(directory, PrivateFiles.DIRECTORY);
     DurableFiles.write(
         directory.resolve(NAME), ByteBuffer.wrap(text.toString().getBytes(StandardCharsets.UTF_8)));
     DurableFiles.syncDirectory(directory.toAbsolutePath().resolveSibling("."));

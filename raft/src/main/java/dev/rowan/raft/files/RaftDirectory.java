@@ -8,6 +8,7 @@ import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftStateMachine;
 import dev.rowan.support.DurableFiles;
+import dev.rowan.support.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -84,8 +85,10 @@ public final class RaftDirectory {
    * write at the end of the log. Creates a log if the member has never had one.
    */
   public ExistingLog prepare(RaftStateMachine machine) throws RaftException, IOException {
-    Files.createDirectories(log);
+    Files.createDirectories(log, PrivateFiles.DIRECTORY);
     boolean begun = checkIdentity();
+    // Ratis creates its files with the process's umask, so the directories protect them.
+    PrivateFiles.restrictTree(config.dir());
     LogPosition applied = installReceived(machine);
     KnownFiles.deleteSnapshots(snapshots());
     if (!VoteFile.in(current)) {

@@ -1,5 +1,7 @@
 package dev.rowan.api.http;
 
+import com.google.common.collect.Sets;
+import com.google.common.net.InetAddresses;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.net.tls.SubjectNames;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -7,11 +9,14 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -22,13 +27,19 @@ import org.jspecify.annotations.Nullable;
  * @param origins the origins, in addition to the server's own, whose pages may call the gateway and
  *     read its responses
  * @param hosts the host names that clients may use to reach a server without TLS. This blocks DNS
- *     rebinding, in which a page's own host name is made to resolve to the server's address
+ *     rebinding, in which a page's own host name is made to resolve to the server's address. If the
+ *     set is empty, only a browser's requests to a loopback address are checked
+ * @param ownNames the host names that those requests may use, besides localhost, IP addresses and
+ *     the hosts of {@code origins}
  * @param certificatesAreUsers whether a client certificate's common name identifies a user. The
  *     gateway can't authenticate users this way, so it then rejects certificates that have a common
  *     name
  */
 public record HttpOrigins(
-    Set<String> origins, Set<String> hosts, BooleanSupplier certificatesAreUsers) {
+    Set<String> origins,
+    Set<String> hosts,
+    Set<String> ownNames,
+    BooleanSupplier certificatesAreUsers) {
   private static final Pattern PORT = Pattern.compile(":[0-9]*$");
 
   private static final Pattern DEFAULT_PORT =
@@ -37,13 +48,26 @@ public record HttpOrigins(
   public HttpOrigins {
     origins = origins.stream().map(HttpOrigins::normalized).collect(Collectors.toUnmodifiableSet());
     hosts = Set.copyOf(hosts);
+    ownNames =
+        Stream.concat(ownNames.stream(), origins.stream().map(HttpOrigins::hostOfOrigin))
+            .map(name -> name.toLowerCase(Locale.ROOT))
+            .collect(Collectors.toUnmodifiableSet());
+  }
+
+  /** Returns the rules for --listen-metrics-urls, to which --host-whitelist doesn't apply. */
+  HttpOrigins forMetrics() {
+    Set<String> names = Sets.union(ownNames, hosts);
+    return new HttpOrigins(Set.of(), Set.of(), names, () -> false);
   }
 
   /**
    * Returns the error response for a request that is not allowed, or null if the request is
    * allowed.
+   *
+   * @param local the address at which the connection arrived
    */
-  @Nullable BufferedResponse rejection(HttpRequest head, String path, @Nullable SSLSession tls) {
+  @Nullable BufferedResponse rejection(
+      HttpRequest head, String path, @Nullable SSLSession tls, SocketAddress local) {
     HttpHeaders headers = head.headers();
     if (path.startsWith(Gateway.PREFIX)
         && !head.method().equals(HttpMethod.OPTIONS)
@@ -51,8 +75,8 @@ public record HttpOrigins(
       return Gateway.error(EtcdError.OTHER_ORIGIN.status());
     }
     if (tls == null) {
-      String host = host(headers);
-      return allows(hosts, host)
+      String host = host(headers.get(HttpHeaderNames.HOST, ""));
+      return (hosts.isEmpty() ? !isRebound(headers, host, local) : allows(hosts, host))
           ? null
           : BufferedResponse.error(
               HttpResponseStatus.MISDIRECTED_REQUEST,
@@ -65,6 +89,29 @@ public record HttpOrigins(
               + " expected");
     }
     return null;
+  }
+
+  /** Returns whether a browser has reached a loopback address under another site's host name. */
+  private boolean isRebound(HttpHeaders headers, String host, SocketAddress local) {
+    // A browser sends no Origin header when a page reads from its own origin.
+    boolean browser =
+        headers.contains(HttpHeaderNames.ORIGIN)
+            || headers.contains("Sec-Fetch-Site")
+            || headers.get(HttpHeaderNames.USER_AGENT, "").startsWith("Mozilla/");
+    String name = host.toLowerCase(Locale.ROOT);
+    boolean own =
+        allows(ownNames, name)
+            || ("." + name).endsWith(".localhost")
+            || InetAddresses.isInetAddress(name)
+            || InetAddresses.isUriInetAddress(name);
+    return browser
+        && !own
+        && local instanceof InetSocketAddress address
+        && address.getAddress().isLoopbackAddress();
+  }
+
+  private static String hostOfOrigin(String origin) {
+    return host(origin.substring(origin.lastIndexOf('/') + 1));
   }
 
   /**
@@ -99,8 +146,8 @@ public record HttpOrigins(
     return DEFAULT_PORT.matcher(origin.toLowerCase(Locale.ROOT)).replaceFirst("$1$2");
   }
 
-  private static String host(HttpHeaders headers) {
-    String host = headers.get(HttpHeaderNames.HOST, "");
+  /** Removes the port from the value of a Host header. */
+  private static String host(String host) {
     boolean bareIpv6 = host.indexOf(':') != host.lastIndexOf(':') && !host.startsWith("[");
     String name = bareIpv6 ? host : PORT.matcher(host).replaceFirst("");
     return name.startsWith("[") && name.endsWith("]") && !name.equals(host)

@@ -68,7 +68,8 @@ public final class LoopbackConsole implements AutoCloseable {
     Gateway gateway =
         new Gateway(
             new Reads(server), MESSAGE_BYTES_MAX, () -> Memory.HEAP_BYTES / 2, Runnable::run);
-    HttpOrigins access = new HttpOrigins(Set.of(), Set.of(HOST, "localhost"), () -> false);
+    HttpOrigins access =
+        new HttpOrigins(Set.of(), Set.of(HOST, "localhost"), Set.of(), () -> false);
     HttpPipeline pipeline = new HttpPipeline(Site.forBrowserSession(browser, gateway, access));
     EventLoops loops = EventLoops.open();
     ChannelFuture bound =

@@ -65,17 +65,15 @@ record Route(
     if (path.startsWith(BETA)) {
       path = Gateway.PREFIX + path.substring(BETA.length());
     }
-    String allowedOrigin = null;
     HttpOrigins access = site.access();
-    if (access != null) {
-      BufferedResponse rejection = access.rejection(head, path, tls(ctx));
-      if (rejection != null) {
-        return fixed(rejection, null);
-      }
-      allowedOrigin = access.allowedOrigin(headers);
-      if (head.method().equals(HttpMethod.OPTIONS)) {
-        return fixed(BufferedResponse.empty(HttpResponseStatus.OK), allowedOrigin);
-      }
+    BufferedResponse rejection =
+        access.rejection(head, path, tls(ctx), ctx.channel().localAddress());
+    if (rejection != null) {
+      return fixed(rejection, null);
+    }
+    String allowedOrigin = access.allowedOrigin(headers);
+    if (head.method().equals(HttpMethod.OPTIONS)) {
+      return fixed(BufferedResponse.empty(HttpResponseStatus.OK), allowedOrigin);
     }
     Gateway gateway = site.gateway();
     if (gateway != null && path.startsWith(Gateway.PREFIX)) {

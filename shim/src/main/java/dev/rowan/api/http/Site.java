@@ -11,7 +11,7 @@ public final class Site {
   private final Page fallback;
   private final @Nullable Gateway gateway;
   private final @Nullable Console console;
-  private final @Nullable HttpOrigins access;
+  private final HttpOrigins access;
   private final @Nullable BrowserSession browser;
 
   private Site(
@@ -19,7 +19,7 @@ public final class Site {
       Page fallback,
       @Nullable Gateway gateway,
       @Nullable Console console,
-      @Nullable HttpOrigins access,
+      HttpOrigins access,
       @Nullable BrowserSession browser) {
     this.browser = browser;
     this.pages = Map.copyOf(pages);
@@ -41,8 +41,8 @@ public final class Site {
   }
 
   /** Creates the site for --listen-metrics-urls. */
-  public static Site forMetrics(Pages pages) {
-    return new Site(pages.forMetrics(), NOT_FOUND, null, null, null, null);
+  public static Site forMetrics(Pages pages, HttpOrigins access) {
+    return new Site(pages.forMetrics(), NOT_FOUND, null, null, access.forMetrics(), null);
   }
 
   /** Creates the site that is served at the client URLs until the store has loaded. */
@@ -51,8 +51,8 @@ public final class Site {
   }
 
   /** Creates the site that is served at --listen-metrics-urls until the store has loaded. */
-  public static Site forMetrics(StartPages pages) {
-    return new Site(pages.all(), NOT_FOUND, null, null, null, null);
+  public static Site forMetrics(StartPages pages, HttpOrigins access) {
+    return new Site(pages.all(), NOT_FOUND, null, null, access.forMetrics(), null);
   }
 
   /** Creates the site for {@code rowan console}. */
@@ -72,7 +72,7 @@ public final class Site {
     return console;
   }
 
-  @Nullable HttpOrigins access() {
+  HttpOrigins access() {
     return access;
   }
 

@@ -24,6 +24,7 @@ public final class StartPages {
   public enum Stage {
     DATABASE("waiting for the database"),
     MEMBERS("waiting for the other members"),
+    ARCHIVE("waiting for the archive, which may contain the store"),
     RESTORING("restoring the store from its archive"),
     COPYING("copying the store from its source"),
     LOADING("loading the store");

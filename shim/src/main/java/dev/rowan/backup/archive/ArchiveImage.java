@@ -6,10 +6,10 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.ExtensionRegistryLite;
 import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.Progress;
-import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.backup.snapshot.RestoreSource;
 import dev.rowan.backup.snapshot.RestoreTarget;
+import dev.rowan.backup.snapshot.RevisionBump;
 import dev.rowan.backup.snapshot.RowSink;
 import dev.rowan.backup.snapshot.SnapshotBucket;
 import dev.rowan.backup.snapshot.SnapshotReader;
@@ -265,7 +265,7 @@ public final class ArchiveImage implements AutoCloseable {
    */
   public RestoreReport restoreInto(RestoreTarget target, long bump, Progress progress)
       throws IOException, LogException, CommandException {
-    long revision = Restore.bumped(head.revision(), bump);
+    long revision = new RevisionBump.Fixed(bump, 0).apply(head.revision());
     rows(target::add, progress);
     for (MetaRow row : meta()) {
       target.add(row);

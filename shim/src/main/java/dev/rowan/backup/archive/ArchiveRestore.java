@@ -5,8 +5,8 @@ import dev.rowan.backup.snapshot.Export;
 import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreReport;
-import dev.rowan.backup.snapshot.RestoreSource;
 import dev.rowan.backup.snapshot.RestoreTarget;
+import dev.rowan.backup.snapshot.RevisionBump;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.endpoint.Endpoint;
@@ -17,7 +17,6 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,31 +41,39 @@ public final class ArchiveRestore {
    */
   public record Target(Endpoint endpoint, @Nullable SeededMember member) {}
 
+  /** Chooses how far to raise the revision, once the state to restore has been found. */
+  public interface BumpChoice {
+    RevisionBump.Fixed choose(RestoreChain chain) throws CommandException;
+  }
+
   /**
    * The options for a restore.
    *
-   * @param bump computes the revision bump, as in {@link RestoreSource}
    * @param unattended whether to remove NOSPACE alarms, so that the store accepts writes without
    *     operator intervention
    * @param inactiveWriterMarker identifies the last observed activity of the archive's writer, if
    *     the caller has found that writer to be inactive
    */
-  public record Plan(
-      ToLongFunction<RestoreChain> bump, boolean unattended, String inactiveWriterMarker) {}
+  public record Plan(BumpChoice bump, boolean unattended, String inactiveWriterMarker) {}
 
   /**
    * Restores a point in time, and returns a description of the result.
    *
    * @param at the point in time, or null for the latest state
-   * @param bump the revision bump, as in {@link RestoreSource}
    * @throws CommandException if the restore fails. The target then remains empty, unless the
    *     message says otherwise
    */
   public static String restore(
-      ArchiveConfig from, @Nullable Moment at, long bump, Target target, Progress progress)
+      ArchiveConfig from, @Nullable Moment at, RevisionBump bump, Target target, Progress progress)
       throws CommandException {
     try (Archive archive = from.openForCommand()) {
-      Restored restored = restore(archive, at, new Plan(_ -> bump, false, ""), target, progress);
+      Restored restored =
+          restore(
+              archive,
+              at,
+              new Plan(chain -> bump.resolve(chain.last().time()), false, ""),
+              target,
+              progress);
       if (restored == null) {
         throw empty(archive);
       }
@@ -104,7 +111,8 @@ public final class ArchiveRestore {
       RunningQuorumCheck.check(archive, chain.generation());
     }
     String warning = warning(archive, at, chain);
-    long revisionBump = plan.bump.applyAsLong(chain);
+    long revision = plan.bump.choose(chain).apply(chain.revision());
+    long revisionBump = revision - chain.revision();
     RestorePoint newest = end.newest();
     boolean whole =
         at == null
@@ -112,10 +120,7 @@ public final class ArchiveRestore {
                 && chain.last().name().equals(newest.name())
                 && chain.revision() == newest.revision());
     List<MetaRow> notes =
-        ArchiveNotes.restoredFrom(
-            end,
-            whole ? Restore.bumped(chain.revision(), revisionBump) : 0,
-            plan.inactiveWriterMarker);
+        ArchiveNotes.restoredFrom(end, whole ? revision : 0, plan.inactiveWriterMarker);
     Path directory = nearestExistingDirectory(target.endpoint().spoolDirectory());
     try (ArchiveImage image =
             ArchiveImage.download(archive, chain, directory, progress.firstHalf());

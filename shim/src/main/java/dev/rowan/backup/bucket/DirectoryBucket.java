@@ -4,6 +4,7 @@ import com.google.common.io.ByteSource;
 import dev.rowan.proto.rowanpb.Entry;
 import dev.rowan.support.DurableFiles;
 import dev.rowan.support.FileErrors;
+import dev.rowan.support.PrivateFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
@@ -19,8 +20,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -42,9 +41,6 @@ final class DirectoryBucket implements Bucket {
    */
   private static final long UNSYNCED_BYTES = 4L << 20;
 
-  private static final FileAttribute<?> PRIVATE =
-      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
-
   private final Path root;
 
   DirectoryBucket(Path root) {
@@ -55,7 +51,7 @@ final class DirectoryBucket implements Bucket {
   public void prepare() throws BucketException {
     try {
       if (!Files.isDirectory(root)) {
-        Files.createDirectories(root, PRIVATE);
+        Files.createDirectories(root, PrivateFiles.DIRECTORY);
       }
     } catch (IOException e) {
       throw new BucketException("cannot create the directory " + root + ": " + reason(e), e);
@@ -115,7 +111,7 @@ final class DirectoryBucket implements Bucket {
       createDirectory(parent);
     }
     try {
-      Files.createDirectory(directory, PRIVATE);
+      Files.createDirectory(directory, PrivateFiles.DIRECTORY);
     } catch (FileAlreadyExistsException e) {
       // Another writer created the directory first.
     }

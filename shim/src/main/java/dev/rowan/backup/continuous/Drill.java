@@ -25,12 +25,12 @@ import dev.rowan.store.Store;
 import dev.rowan.store.model.PruningHold;
 import dev.rowan.store.model.RowChecksum;
 import dev.rowan.store.model.StoreView;
+import dev.rowan.support.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -127,9 +127,7 @@ final class Drill {
     Path scratch =
         directory.resolve("rowan-drill-" + Long.toHexString(store.identity().memberId()));
     delete(scratch);
-    Files.createDirectory(
-        scratch,
-        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    Files.createDirectory(scratch, PrivateFiles.DIRECTORY);
     try {
       Endpoint file = new Endpoint.Sqlite(scratch.resolve(Endpoint.DEFAULT_FILE));
       restore(file, progress);

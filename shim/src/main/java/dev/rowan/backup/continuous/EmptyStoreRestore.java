@@ -4,10 +4,12 @@ import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.ArchiveConfig;
 import dev.rowan.backup.archive.ArchiveException;
 import dev.rowan.backup.archive.ArchiveRestore;
+import dev.rowan.backup.archive.Generation;
 import dev.rowan.backup.archive.RestoreChain;
 import dev.rowan.backup.bucket.BucketException;
 import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.RestoreTarget;
+import dev.rowan.backup.snapshot.RevisionBump;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
@@ -128,9 +130,8 @@ public final class EmptyStoreRestore {
     } catch (IOException e) {
       String advice =
           String.valueOf(e.getMessage()).contains("--at")
-              ? ". Run rowan restore %s with that flag, with --bump-revision 1000000000"
-                      .formatted(from)
-                  + " --mark-compacted, and with this server's --data-dir or --endpoint"
+              ? ". Run rowan restore %s with that flag, and with this server's --data-dir or --endpoint"
+                  .formatted(from)
               : "";
       throw new StartException("--restore-if-empty: " + ArchiveRestore.describe(e) + advice, e);
     }
@@ -164,17 +165,32 @@ public final class EmptyStoreRestore {
   }
 
   /**
-   * Fails if the archive has ever contained a backup. An unfinished first snapshot doesn't count,
-   * provided that the writer's heartbeat shows that nothing was archived.
+   * Returns whether an archive contains a backup, or ever has. A missing directory is created, as
+   * for a store's first backup.
    */
-  private static void checkNeverBackedUp(Archive archive) throws IOException {
-    PermissionCheck.verifyListing(archive);
+  public static boolean hasHeldStore(ArchiveConfig config) throws IOException {
+    try (Archive archive = config.open()) {
+      archive.bucket().prepare();
+      return wasBackedUp(archive) || archive.generations().stream().anyMatch(Generation::complete);
+    }
+  }
+
+  /**
+   * Looks for the traces of a backup. An unfinished first snapshot doesn't count, provided that the
+   * writer's heartbeat shows that nothing was archived.
+   */
+  private static boolean wasBackedUp(Archive archive) throws IOException {
     Pulse heartbeat = archive.heartbeat();
     boolean never =
         heartbeat == null
             ? archive.claims().isEmpty() && archive.generations().isEmpty()
             : heartbeat.getNewest().isEmpty();
-    if (!never || !archive.bucket().list("drills/").isEmpty()) {
+    return !never || !archive.bucket().list("drills/").isEmpty();
+  }
+
+  private static void checkNeverBackedUp(Archive archive) throws IOException {
+    PermissionCheck.verifyListing(archive);
+    if (wasBackedUp(archive)) {
       throw new ArchiveException(
           archive
               + " once contained a backup, which is now missing. To start with an empty "
@@ -182,13 +198,14 @@ public final class EmptyStoreRestore {
     }
   }
 
-  private long begin(RestoreChain chain) {
+  private RevisionBump.Fixed begin(RestoreChain chain) {
     log.atInfo()
         .addKeyValue("archive", from)
         .addKeyValue("state", chain)
         .log("the store is empty; restoring it from its archive");
     loggedMillis = clocks.millis();
-    return RevisionSkip.amount(Duration.between(chain.last().time(), clocks.now()));
+    return new RevisionBump.Fixed(
+        RevisionSkip.amount(Duration.between(chain.last().time(), clocks.now())), 0);
   }
 
   private void progress(long done, long all) {

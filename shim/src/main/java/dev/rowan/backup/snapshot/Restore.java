@@ -6,7 +6,6 @@ import dev.rowan.backup.snapshot.bolt.BoltReader;
 import dev.rowan.backup.snapshot.bolt.DamagedException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.quorum.SeededMember;
 import dev.rowan.store.model.Origin;
@@ -44,7 +43,7 @@ public final class Restore {
         progress,
         target.toString(),
         target.spoolDirectory(),
-        (_, _) -> RestoreTarget.open(target));
+        _ -> RestoreTarget.open(target));
   }
 
   /**
@@ -60,9 +59,10 @@ public final class Restore {
         progress,
         target.file().toString(),
         new Endpoint.Sqlite(target.file()).spoolDirectory(),
-        (content, bytes) -> {
+        source -> {
           RestoreTarget.checkNew(target);
-          return RestoreTarget.open(target, Checksum.token(content, bytes) + from.bumpRevision());
+          long token = Checksum.token(source.content, source.bytes);
+          return RestoreTarget.open(target, token + source.bump.amount());
         });
   }
 
@@ -74,19 +74,15 @@ public final class Restore {
         Progress.IGNORED,
         target.file().toString(),
         from.directory(),
-        (_, _) -> {
+        _ -> {
           RestoreTarget.checkNew(target);
           return RestoreTarget.open(target, from.token());
         });
   }
 
-  /**
-   * Opens the target store. Called once the file has been recognized as a snapshot of the given
-   * size.
-   */
+  /** Opens the target store. Called once the file has been recognized as a snapshot. */
   private interface TargetOpener {
-    RestoreTarget open(FileChannel content, long bytes)
-        throws IOException, LogException, CommandException;
+    RestoreTarget open(Source source) throws IOException, LogException, CommandException;
   }
 
   private static RestoreReport restore(
@@ -103,7 +99,7 @@ public final class Restore {
         long bytes = Checksum.check(content, file.toString(), directory || from.skipHashCheck());
         Source source = new Source(content, bytes, progress);
         source.lastCheck = () -> checkUnmodified(file, written);
-        source.bumpRevision = from.bumpRevision();
+        source.bump = from.bump().resolve(written.toInstant());
         source.etcd = directory ? from.path().toAbsolutePath() : null;
         return restore(source, target, opening);
       }
@@ -146,7 +142,7 @@ public final class Restore {
       long bytes = Checksum.check(file, name, false);
       Source source = new Source(file, bytes, progress);
       source.ownership = ownership;
-      return restore(source, target.toString(), (_, _) -> RestoreTarget.openHashed(target));
+      return restore(source, target.toString(), _ -> RestoreTarget.openHashed(target));
     } catch (IOException e) {
       throw unreadable(name, e);
     }
@@ -171,7 +167,7 @@ public final class Restore {
     private final long bytes;
     private final Progress progress;
     private LastCheck lastCheck = () -> {};
-    private long bumpRevision;
+    private RevisionBump.Fixed bump = RevisionBump.NONE;
 
     /** The etcd data directory that is being imported, or null for a snapshot file. */
     private @Nullable Path etcd;
@@ -203,7 +199,7 @@ public final class Restore {
 
   private static RestoreReport restore(Source source, String name, TargetOpener opening)
       throws IOException, CommandException {
-    try (RestoreTarget target = opening.open(source.content, source.bytes)) {
+    try (RestoreTarget target = opening.open(source)) {
       return fill(target, source);
     } catch (LogException e) {
       throw new CommandException(explain(e, name), e);
@@ -225,28 +221,19 @@ public final class Restore {
       target.add(ownership);
     }
     source.lastCheck.run();
-    long revision = bumped(history.revision(), source.bumpRevision);
+    long revision = source.bump.apply(history.revision());
     Path etcd = source.etcd;
     if (etcd != null) {
       String sourcePath = etcd.toString();
       target.add(new Origin(Origin.Program.ETCD, history.revision(), revision, sourcePath).row());
     }
     RestoreReport report =
-        target.finish(revision, source.bumpRevision > 0 ? revision : compactRevision);
+        target.finish(revision, source.bump.amount() > 0 ? revision : compactRevision);
     // Report completion explicitly, because the file's bbolt pages are never full, so the entries
     // add up to less
     // than the file's size.
     source.progress.at(source.bytes, source.bytes);
     return history.rowsLeftOut() ? report.withoutHash() : report;
-  }
-
-  /** Adds the value of --bump-revision to a revision. */
-  public static long bumped(long revision, long bump) throws CommandException {
-    if (bump > RowId.REVISION_MAX - revision) {
-      throw new CommandException(
-          "--bump-revision is too large: the highest possible revision is " + RowId.REVISION_MAX);
-    }
-    return revision + bump;
   }
 
   /** Returns a message that explains why a store couldn't be loaded. */

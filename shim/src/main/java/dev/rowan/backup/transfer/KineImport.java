@@ -7,9 +7,12 @@ import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.backup.snapshot.RestoreTarget;
 import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.store.ImportSize;
 import dev.rowan.store.StoreConfig;
+import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.model.Origin;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,6 +22,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,8 +60,8 @@ public final class KineImport {
     record DatabaseFailed(String message, LogException cause) implements ImportResult {}
 
     /**
-     * The import was rejected because a kine server is still writing, or because the new store
-     * doesn't match the data that was read from kine.
+     * The import was rejected because kine's keys don't fit, a kine server is still writing, or the
+     * new store doesn't match the data that was read from kine.
      */
     record Rejected(String message) implements ImportResult {}
   }
@@ -66,17 +70,21 @@ public final class KineImport {
    * Imports kine's data into a new store when this process replaces a kine server. kine's table is
    * left unchanged. If several instances do this concurrently, the first one loads the store.
    *
-   * @param requestBytesMax the server's request size limit; the import reports the keys that exceed
-   *     it
+   * @param config the server's limits. The import is rejected if the store would refuse writes, and
+   *     reports the keys that exceed the size of a request
    * @param stopRequested when completed, aborts the wait for kine to become idle, and the import is
    *     rejected
    */
   public static ImportResult importAtStartup(
-      Endpoint kine, Endpoint to, long requestBytesMax, Future<?> stopRequested) {
+      Endpoint kine,
+      Endpoint to,
+      StoreConfig config,
+      MemoryBudget memory,
+      Future<?> stopRequested) {
     LOG.atInfo().addKeyValue("kine", kine).log("importing kine's data");
     String doing = "importing kine's data: ";
     try {
-      RestoreReport report = readIdle(kine, to, requestBytesMax, stopRequested);
+      RestoreReport report = readIdle(kine, to, config, memory, stopRequested);
       LOG.atInfo()
           .addKeyValue("kine", kine)
           .addKeyValue("revision", report.head().revision())
@@ -118,20 +126,26 @@ public final class KineImport {
    * import would be lost.
    */
   private static RestoreReport readIdle(
-      Endpoint from, Endpoint to, long requestBytesMax, Future<?> stopRequested)
+      Endpoint from, Endpoint to, StoreConfig config, MemoryBudget memory, Future<?> stopRequested)
       throws LogException, CommandException {
     long began = System.nanoTime();
     long first = revisionOf(from);
+    var size = new ImportSize();
+    boolean leases = scanForLeases(from, size::add);
+    String shortage = size.shortage(config, memory);
+    if (shortage != null) {
+      throw new CommandException(shortage + ". Nothing was imported");
+    }
     // Wait for kine to become idle before the import's transaction starts, because the wait is long
     // and the database may time out idle transactions.
-    if (from instanceof Endpoint.Server && hasLeases(from)) {
+    if (from instanceof Endpoint.Server && leases) {
       pause(IDLE_PERIOD_WITH_LEASES.minusNanos(System.nanoTime() - began), stopRequested);
       checkUnchanged(from, first);
     }
     return read(
         from,
         to,
-        requestBytesMax,
+        config.limits().requestBytesMax(),
         Progress.IGNORED,
         () -> {
           pause(IDLE_PERIOD.minusNanos(System.nanoTime() - began), stopRequested);
@@ -149,11 +163,16 @@ public final class KineImport {
     }
   }
 
-  /** Returns whether any key is attached to a lease or is a Kubernetes Lease object. */
-  private static boolean hasLeases(Endpoint kine) throws LogException {
+  /**
+   * Passes each key to a visitor, and returns whether any of them is attached to a lease or is a
+   * Kubernetes Lease object.
+   */
+  private static boolean scanForLeases(Endpoint kine, Consumer<LogRow> visitor)
+      throws LogException {
     var found = new AtomicBoolean();
     try (KineTable table = kine.openKine()) {
       table.rows(row -> {
+        visitor.accept(row);
         if (row.leaseId() != 0 || row.key().toStringUtf8().contains("/leases/")) {
           found.set(true);
         }
@@ -169,7 +188,9 @@ public final class KineImport {
   public static boolean stillWrites(Endpoint kine, RestoreReport imported) throws CommandException {
     try {
       if (kine instanceof Endpoint.Server) {
-        pause(hasLeases(kine) ? IDLE_PERIOD_WITH_LEASES : IDLE_PERIOD, new CompletableFuture<>());
+        pause(
+            scanForLeases(kine, _ -> {}) ? IDLE_PERIOD_WITH_LEASES : IDLE_PERIOD,
+            new CompletableFuture<>());
       }
       return revisionOf(kine) != imported.head().revision();
     } catch (LogException e) {

@@ -3,6 +3,7 @@ package dev.rowan.cli.inspect;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.proto.rowanpb.HistoryActivityRequest;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
 import dev.rowan.proto.rowanpb.HistoryChangesResponse;
 import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
@@ -24,18 +25,18 @@ record HistoryPages(HistorySource source, Inspection inspection, KeyNames.Keys k
   private static final Moment ALL_TIME = Moment.getDefaultInstance();
 
   /**
-   * Clamps the query to the retained history. If {@code since} is before the start of the history,
-   * returns a query for all known changes; otherwise returns this object. The exception is a
-   * request for manifests, which is left unchanged and fails later.
+   * Returns a query that begins at the start of the history if {@code since} precedes it.
    *
+   * @param restoring whether the results will be written back. A listing may include changes whose
+   *     time is unknown, but a restore must not, because they may precede {@code since}
    * @param notes receives a note that states where the history starts
    */
-  HistoryPages clampedToHistory(Consumer<String> notes) throws CommandException {
+  HistoryPages clampedToHistory(boolean restoring, Consumer<String> notes) throws CommandException {
     return switch (inspection.query()) {
       case Inspection.Query.History(Moment since, Moment until) ->
-          historyCovers(since, notes) ? this : with(new Inspection.Query.History(ALL_TIME, until));
+          with(new Inspection.Query.History(clamped(since, restoring, notes), until));
       case Inspection.Query.Deleted(Moment since, Moment until) ->
-          historyCovers(since, notes) ? this : with(new Inspection.Query.Deleted(ALL_TIME, until));
+          with(new Inspection.Query.Deleted(clamped(since, restoring, notes), until));
       case Inspection.Query.State _ -> this;
     };
   }
@@ -62,16 +63,15 @@ record HistoryPages(HistorySource source, Inspection inspection, KeyNames.Keys k
         .toList();
   }
 
-  private boolean historyCovers(Moment since, Consumer<String> notes) throws CommandException {
-    // A request for manifests is never clamped to the retained history, because the manifests could
-    // then restore objects that the user didn't ask for.
-    if (since.equals(ALL_TIME) || inspection.output().isForKubectl()) {
-      return true;
+  private Moment clamped(Moment since, boolean restoring, Consumer<String> notes)
+      throws CommandException {
+    if (since.equals(ALL_TIME)) {
+      return since;
     }
-    HistoryChangesRequest.Builder one = request(ValueForm.NONE).setSince(since).setLimit(1);
+    HistoryChangesRequest.Builder one = request(ValueForm.NONE).setLimit(1).setShowSecrets(false);
     try {
-      var _ = source.changes(one.setShowSecrets(false).build());
-      return true;
+      var _ = source.changes(one.setSince(since).build());
+      return since;
     } catch (CommandException e) {
       Status status = Status.fromThrowable(e);
       boolean own =
@@ -79,8 +79,19 @@ record HistoryPages(HistorySource source, Inspection inspection, KeyNames.Keys k
       if (!own || status.getCode() != Status.Code.OUT_OF_RANGE) {
         throw e;
       }
-      notes.accept(e.getMessage() + ". Showing all known changes");
-      return false;
+      if (!restoring || since.getRevision() > 0) {
+        notes.accept(e.getMessage() + ". Showing all known changes");
+        return ALL_TIME;
+      }
+      Moment first = source.activity(HistoryActivityRequest.getDefaultInstance()).getOldest();
+      if (first.getTimeMs() <= since.getTimeMs()) {
+        throw e;
+      }
+      notes.accept(e.getMessage() + ". Beginning there");
+      long oldest = source.changes(one.clearSince().build()).getOldest().getRevision();
+      return first.getRevision() > oldest
+          ? Moment.newBuilder().setRevision(first.getRevision() - 1).build()
+          : ALL_TIME;
     }
   }
 

@@ -1,6 +1,8 @@
 package dev.rowan.cli.inspect;
 
 import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.proto.rowanpb.HistoryActivityRequest;
+import dev.rowan.proto.rowanpb.HistoryActivityResponse;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
 import dev.rowan.proto.rowanpb.HistoryChangesResponse;
 import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
@@ -25,6 +27,8 @@ interface HistorySource extends AutoCloseable {
   HistoryRangeResponse range(HistoryRangeRequest request) throws CommandException;
 
   HistoryChangesResponse changes(HistoryChangesRequest request) throws CommandException;
+
+  HistoryActivityResponse activity(HistoryActivityRequest request) throws CommandException;
 
   /** Streams a YAML file to the consumer in chunks. */
   void manifests(HistoryManifestsRequest request, Consumer<HistoryManifestsResponse> parts)

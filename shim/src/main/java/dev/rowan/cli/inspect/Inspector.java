@@ -45,7 +45,8 @@ public final class Inspector {
               inspection.query() instanceof Inspection.Query.Deleted,
               keys -> {
                 HistoryPages pages =
-                    new HistoryPages(source, known[0], keys).clampedToHistory(notes);
+                    new HistoryPages(source, known[0], keys)
+                        .clampedToHistory(inspection.output().isForKubectl(), notes);
                 pages.gapNotes().stream().filter(noted::add).forEach(notes);
                 known[0] = pages.inspection();
                 return inspection.output().isForKubectl()

@@ -4,6 +4,7 @@ import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.transfer.LiveEtcd;
 import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.proto.rowanpb.HistoryActivityRequest;
+import dev.rowan.proto.rowanpb.HistoryActivityResponse;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
 import dev.rowan.proto.rowanpb.HistoryChangesResponse;
 import dev.rowan.proto.rowanpb.HistoryGrpc;
@@ -51,6 +52,14 @@ final class ServedHistory implements HistorySource {
         HistoryGrpc.newBlockingStub(channel)
             .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
             .changes(request));
+  }
+
+  @Override
+  public HistoryActivityResponse activity(HistoryActivityRequest request) throws CommandException {
+    return call(channel ->
+        HistoryGrpc.newBlockingStub(channel)
+            .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+            .activity(request));
   }
 
   @Override

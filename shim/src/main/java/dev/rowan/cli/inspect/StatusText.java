@@ -68,15 +68,7 @@ final class StatusText {
     row("Size", List.of(usage(status) + ", revision " + status.getRevision()));
     row("Largest", columns(status.getLargestList().stream().map(StatusText::resource).toList()));
     row("Backup", List.of(backup(status)));
-    row(
-        "History",
-        List.of(
-            status.getHistoryRetentionMs() == 0
-                ? "none after a compaction (--history-retention)"
-                : "kept for "
-                    + time(status.getHistoryRetentionMs())
-                    + ", uses "
-                    + size(status.getHistoryBytes())));
+    row("History", List.of(history(status)));
     if (status.hasFollow()) {
       row("Mirror", List.of(mirror(status.getFollow())));
     }
@@ -150,6 +142,19 @@ final class StatusText {
                 : "test restore passed "
                     + time(status.getTimeMs() - backup.getGoodDrillMs())
                     + " ago");
+  }
+
+  private static String history(ServerStatus status) {
+    long retention = status.getHistoryRetentionMs();
+    if (retention == 0) {
+      return "none after a compaction (--history-retention)";
+    }
+    long reach = status.getHistoryReachMs();
+    return "kept for %s%s, uses %s"
+        .formatted(
+            time(retention),
+            reach > 0 && reach < retention ? ", reaches back " + time(reach) : "",
+            size(status.getHistoryBytes()));
   }
 
   private static String mirror(FollowState follow) {

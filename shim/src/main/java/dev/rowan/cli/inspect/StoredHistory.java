@@ -4,6 +4,8 @@ import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.rowanpb.HistoryActivityRequest;
+import dev.rowan.proto.rowanpb.HistoryActivityResponse;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
 import dev.rowan.proto.rowanpb.HistoryChangesResponse;
 import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
@@ -76,6 +78,11 @@ final class StoredHistory implements HistorySource {
   @Override
   public HistoryChangesResponse changes(HistoryChangesRequest request) throws CommandException {
     return read(() -> history.changes(request).build());
+  }
+
+  @Override
+  public HistoryActivityResponse activity(HistoryActivityRequest request) throws CommandException {
+    return read(() -> history.activity(request).build());
   }
 
   @Override

@@ -94,7 +94,7 @@ public final class Undelete {
       Undelete undelete = new Undelete(source, options, out);
       Moment at = undelete.restorePoint(notes);
       KeySearch search = new KeySearch(source, options.names);
-      if (!search.find(options.prefix, keys -> undelete.restore(keys, at))) {
+      if (!search.find(options.prefix, keys -> undelete.restore(keys, at, notes))) {
         String names = search.searched();
         String more =
             options.prefix || options.names.text().endsWith("/")
@@ -137,7 +137,8 @@ public final class Undelete {
   }
 
   /** Restores the given keys, and returns false if none were found. */
-  private boolean restore(KeyNames.Keys keys, @Nullable Moment at) throws CommandException {
+  private boolean restore(KeyNames.Keys keys, @Nullable Moment at, Consumer<String> notes)
+      throws CommandException {
     Inspection.Query question =
         at == null
             ? new Inspection.Query.Deleted(options.since, Moment.getDefaultInstance())
@@ -151,6 +152,7 @@ public final class Undelete {
             true);
     Set<ByteString> seen = new HashSet<>();
     new HistoryPages(source, rows, keys)
+        .clampedToHistory(true, notes)
         .forEach(
             ValueForm.RAW,
             row -> {

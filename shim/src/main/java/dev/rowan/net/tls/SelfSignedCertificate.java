@@ -2,6 +2,7 @@ package dev.rowan.net.tls;
 
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.pem.Der;
+import dev.rowan.support.PrivateFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -9,8 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.Key;
 import java.security.KeyStore;
@@ -21,7 +20,6 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -39,8 +37,6 @@ public final class SelfSignedCertificate {
   private static final String PASSWORD_VARIABLE = "ROWAN_KEYTOOL_PASSWORD";
   private static final int DAYS_OF_YEAR = 365;
   private static final int KEYTOOL_SECONDS_MAX = 60;
-  private static final Set<PosixFilePermission> DIRECTORY_MODE =
-      PosixFilePermissions.fromString("rwx------");
 
   /** A key type, with the keytool options that select it. */
   public enum KeyType {
@@ -73,9 +69,7 @@ public final class SelfSignedCertificate {
     try {
       checkReplaceable(certFile, keyFile);
       // This may also create the data directory, which must be readable only by its owner.
-      Files.createDirectories(
-          certFile.toAbsolutePath().getParent(),
-          PosixFilePermissions.asFileAttribute(DIRECTORY_MODE));
+      Files.createDirectories(certFile.toAbsolutePath().getParent(), PrivateFiles.DIRECTORY);
       List<String> command = new ArrayList<>(command(settings, store));
       command.addAll(List.of(type.options.split(" ", -1)));
       run(command, password);
@@ -188,8 +182,7 @@ public final class SelfSignedCertificate {
   /** Atomically writes a PEM file that only its owner can read. */
   private static void write(Path file, String kind, byte[] der) throws IOException {
     Path part = file.resolveSibling("new-" + UUID.randomUUID() + ".pem");
-    Files.createFile(
-        part, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+    Files.createFile(part, PrivateFiles.FILE);
     String base64 = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
     Files.writeString(
         part, "-----BEGIN " + kind + "-----\n" + base64 + "\n-----END " + kind + "-----\n");

@@ -23,6 +23,12 @@ final class AuthOptions {
 
   private static final int PASSWORD_FILE_BYTES_MAX = 4096;
 
+  /**
+   * The variable with which Bitnami's image sets root's password. It has no flag, because other
+   * users can read a command line. It also applies next to a configuration file.
+   */
+  static final String ROOT_PASSWORD = "ETCD_ROOT_PASSWORD";
+
   private AuthOptions() {}
 
   static ServerConfig.Auth read(Flags flags) throws UsageException {
@@ -31,37 +37,46 @@ final class AuthOptions {
   }
 
   private static @Nullable String rootPassword(Flags flags) throws UsageException {
-    FlagValue flag = flags.get(Flag.ROOT_PASSWORD_FILE);
-    Path file = flag.pathOrNull();
-    if (file == null) {
+    String variable = flags.env.getOrDefault(ROOT_PASSWORD, "");
+    FlagValue file = flags.get(Flag.ROOT_PASSWORD_FILE);
+    if (variable.isEmpty() && file.isEmpty()) {
       return null;
     }
-    if (flags.has(Flag.FOLLOW)) {
-      throw flags.contradiction(
-          Flag.ROOT_PASSWORD_FILE,
-          Flag.FOLLOW,
-          " cannot be used together: a mirror has no users. Set the password after rowan switch, "
-              + "and remove --follow");
+    FlagValue source = variable.isEmpty() ? file : new FlagValue(FlagType.ANY, "", ROOT_PASSWORD);
+    if (!variable.isEmpty() && !file.isEmpty()) {
+      throw source.error(" and " + file.label() + " cannot be used together: remove one of them");
     }
-    String password;
+    if (flags.has(Flag.FOLLOW)) {
+      throw source.error(
+          " and "
+              + flags.get(Flag.FOLLOW).label()
+              + " cannot be used together: a mirror has no users. Set the password after rowan"
+              + " switch, and remove --follow");
+    }
+    String password = variable.isEmpty() ? content(file) : variable;
+    String place = variable.isEmpty() ? file.path().toString() : "the variable";
+    if (password.isBlank()
+        || password.lines().count() > 1
+        || password.getBytes(StandardCharsets.UTF_8).length > Passwords.BYTES_MAX) {
+      throw source.error(
+          ": " + place + " must contain one line with a password of at most 72 bytes");
+    }
+    if (!password.equals(password.strip())) {
+      throw source.error(": the password in " + place + " starts or ends with a space; remove it");
+    }
+    return password;
+  }
+
+  private static String content(FlagValue flag) throws UsageException {
+    Path file = flag.path();
     try {
-      password =
-          TextFile.value(
-              TextFile.decode(TextFile.bytes(file, file.toString(), PASSWORD_FILE_BYTES_MAX)));
+      return TextFile.value(
+          TextFile.decode(TextFile.bytes(file, file.toString(), PASSWORD_FILE_BYTES_MAX)));
     } catch (CharacterCodingException e) {
       throw flag.error(": " + file + " is not text in UTF-8");
     } catch (IOException e) {
       throw flag.error(": " + e.getMessage());
     }
-    if (password.isBlank()
-        || password.lines().count() > 1
-        || password.getBytes(StandardCharsets.UTF_8).length > Passwords.BYTES_MAX) {
-      throw flag.error(": " + file + " must contain one line with a password of at most 72 bytes");
-    }
-    if (!password.equals(password.strip())) {
-      throw flag.error(": the password in " + file + " starts or ends with a space; remove it");
-    }
-    return password;
   }
 
   static Duration simpleTokenTtl(Flags flags) throws UsageException {

@@ -73,8 +73,8 @@ public enum Flag {
   METRICS_KEY_PREFIXES(
       LISTENING,
       PREFIXES,
-      "/registry/",
-      "Key prefixes that /metrics may expose while authentication is enabled; * for all."),
+      "the names of Kubernetes resources",
+      "Key prefixes that /metrics may expose although clients must authenticate; * for all."),
   ENABLE_GRPC_GATEWAY(LISTENING, BOOL, "true", "Serve the JSON gateway, /v3/..., over HTTP."),
   ENABLE_CONSOLE(
       LISTENING,
@@ -84,10 +84,13 @@ public enum Flag {
   CORS(
       LISTENING,
       ORIGINS,
-      "*",
-      "Origins of web pages that may use the API. With --enable-console, the default is "
-          + "the server's own origin."),
-  HOST_WHITELIST(LISTENING, HOSTS, "*", "Host names that HTTP requests without TLS may use."),
+      "",
+      "Origins of web pages that may use the API, besides the server's own; * for all."),
+  HOST_WHITELIST(
+      LISTENING,
+      HOSTS,
+      "",
+      "Host names that HTTP requests without TLS may use; * for all. If unset, only browsers on loopback are restricted, to the server's own names."),
   GRPC_KEEPALIVE_MIN_TIME(
       LISTENING, DURATION, "5s", "Minimum interval that a client must leave between pings."),
   GRPC_KEEPALIVE_INTERVAL(
@@ -98,7 +101,7 @@ public enum Flag {
 
   CERT_FILE(TLS, PATH, "", "Server certificate (PEM). Rowan reloads it when it changes."),
   KEY_FILE(TLS, PATH, "", "Key of the certificate (PEM), without a password."),
-  CLIENT_CERT_AUTH(TLS, BOOL, "false", "Require a client certificate."),
+  CLIENT_CERT_AUTH(TLS, BOOL, "false", "Require a client certificate. Needs --trusted-ca-file."),
   TRUSTED_CA_FILE(
       TLS,
       PATH,
@@ -165,7 +168,11 @@ public enum Flag {
       "Certificate for outgoing connections to other members, if different from "
           + "--peer-cert-file."),
   PEER_CLIENT_KEY_FILE(PEER_TLS, PATH, "", "Key of the certificate in --peer-client-cert-file."),
-  PEER_CLIENT_CERT_AUTH(PEER_TLS, BOOL, "false", "Require a certificate from other members."),
+  PEER_CLIENT_CERT_AUTH(
+      PEER_TLS,
+      BOOL,
+      "false",
+      "Require a certificate from other members. Needs --peer-trusted-ca-file."),
   PEER_TRUSTED_CA_FILE(
       PEER_TLS,
       PATH,

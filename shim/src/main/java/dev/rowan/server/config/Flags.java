@@ -162,6 +162,9 @@ public final class Flags {
       if (value == null || value.isEmpty() || !(own || variable.startsWith(ETCD))) {
         continue;
       }
+      if (variable.equals(AuthOptions.ROOT_PASSWORD)) {
+        continue;
+      }
       String name = variable.substring(variable.indexOf('_') + 1);
       Flag flag = FlagNames.findSettable(name.toLowerCase(Locale.ROOT).replace('_', '-'));
       if (own

@@ -14,7 +14,8 @@ public final class MirrorOptions {
   private MirrorOptions() {}
 
   /** Returns the source's configuration, or null without {@code --follow}. */
-  static @Nullable MirrorConfig read(Flags flags) throws UsageException {
+  static @Nullable MirrorConfig read(Flags flags, ServerConfig.Addresses addresses)
+      throws UsageException {
     if (!flags.has(Flag.FOLLOW)) {
       for (Flag flag : TLS_FLAGS) {
         if (flags.has(flag)) {
@@ -38,6 +39,16 @@ public final class MirrorOptions {
       if (flags.has(flag) && urls.stream().anyMatch(url -> url.getScheme().equals("http"))) {
         throw flags.get(flag).error(" needs https:// URLs in " + flags.get(Flag.FOLLOW).label());
       }
+    }
+    URI anonymous = TlsOptions.anonymousUrl(flags, addresses);
+    if (flags.has(Flag.FOLLOW_CERT) && anonymous != null) {
+      throw flags
+          .get(Flag.FOLLOW_CERT)
+          .error(
+              " would give anyone who reaches "
+                  + anonymous
+                  + " this certificate's access to the source. Use only https:// client URLs, with"
+                  + " --cert-file, --key-file and --trusted-ca-file, or a Unix socket");
     }
     return new MirrorConfig(
         urls,

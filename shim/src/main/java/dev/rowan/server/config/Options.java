@@ -106,7 +106,7 @@ public final class Options {
             flags.get(Flag.WARNING_APPLY_DURATION).duration()),
         quorum,
         deferred ? new DeferredQuorum(flags, members) : null,
-        MirrorOptions.read(flags),
+        MirrorOptions.read(flags, addresses),
         BackupOptions.read(flags, endpoint),
         BackupOptions.isOff(flags),
         new ServerConfig.Kine(kine(endpoint), false));
@@ -273,28 +273,15 @@ public final class Options {
                   + flags.get(Flag.ENABLE_GRPC_GATEWAY).label()
                   + " switches off. Remove one of the two");
     }
-    Set<String> hosts = names(Flag.HOST_WHITELIST, HOST);
-    return new Http(
-        origins(),
-        hosts.isEmpty() ? Set.of("*") : hosts,
-        flags.get(Flag.METRICS_KEY_PREFIXES).names());
-  }
-
-  /**
-   * Returns the allowed CORS origins. If the console is enabled, cross-origin requests are denied
-   * by default, because a browser that has opened the console has credentials for the store.
-   */
-  private Set<String> origins() throws UsageException {
-    Set<String> named = flags.given(Flag.CORS) == null ? Set.of() : names(Flag.CORS, ORIGIN);
-    if (!flags.get(Flag.ENABLE_CONSOLE).bool()) {
-      return named.isEmpty() ? Set.of("*") : named;
-    }
-    if (named.contains("*")) {
+    Set<String> origins = names(Flag.CORS, ORIGIN);
+    if (origins.contains("*")) {
       flags.note(
-          "any website can use the store through a browser that opens the console: remove the flag",
+          "any website can use the store through a visitor's browser: list the origins instead",
           flags.get(Flag.CORS));
     }
-    return named;
+    FlagValue prefixes = flags.given(Flag.METRICS_KEY_PREFIXES);
+    return new Http(
+        origins, names(Flag.HOST_WHITELIST, HOST), prefixes == null ? null : prefixes.names());
   }
 
   /** Reads a list of names, each of which must match the pattern or be {@code *}. */

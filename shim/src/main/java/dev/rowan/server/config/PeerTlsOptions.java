@@ -23,6 +23,17 @@ final class PeerTlsOptions {
           Flag.PEER_CERT_ALLOWED_HOSTNAME,
           Flag.PEER_CLIENT_CERT_FILE);
 
+  /**
+   * The flags that restrict which members may connect. --peer-trusted-ca-file isn't one of them,
+   * because a member without a TLS listener needs it to verify the members that have one.
+   */
+  private static final List<Flag> MEMBER_CHECKS =
+      List.of(
+          Flag.PEER_CLIENT_CERT_AUTH,
+          Flag.PEER_CRL_FILE,
+          Flag.PEER_CERT_ALLOWED_CN,
+          Flag.PEER_CERT_ALLOWED_HOSTNAME);
+
   private final Flags flags;
 
   private PeerTlsOptions(Flags flags) {
@@ -56,6 +67,13 @@ final class PeerTlsOptions {
     boolean autoTls = flags.get(Flag.PEER_AUTO_TLS).bool() && !given;
     PeerUrl secure = listen.stream().filter(PeerUrl::secure).findFirst().orElse(null);
     if (secure == null) {
+      TlsOptions.refuse(
+          flags,
+          MEMBER_CHECKS,
+          " needs TLS, but "
+              + flags.get(Flag.LISTEN_PEER_URLS).label()
+              + " has no https:// URL, so anyone could connect as a member. Use https://, or remove"
+              + " the flag until this member has been converted to TLS");
       warnIfTlsFlagsUnused(listen.getFirst());
       return forDialling(given, autoTls, advertised, directory);
     }
@@ -70,6 +88,7 @@ final class PeerTlsOptions {
           "this flag has no effect: a certificate file is set", flags.get(Flag.PEER_AUTO_TLS));
     }
     if (!autoTls) {
+      TlsOptions.requireCa(flags, MEMBER_CHECKS, Flag.PEER_TRUSTED_CA_FILE);
       warnIfPeersUnverified();
       return ofFiles();
     }
@@ -106,14 +125,10 @@ final class PeerTlsOptions {
     return skipped.bool() ? PeerTlsConfig.Callers.ANY : PeerTlsConfig.Callers.ADDRESS;
   }
 
-  private boolean required() throws UsageException {
-    return flags.get(Flag.PEER_CLIENT_CERT_AUTH).bool() || flags.has(Flag.PEER_TRUSTED_CA_FILE);
-  }
-
-  private void warnIfPeersUnverified() throws UsageException {
-    if (!required()) {
+  private void warnIfPeersUnverified() {
+    if (!flags.has(Flag.PEER_TRUSTED_CA_FILE)) {
       flags.note(
-          "without --peer-client-cert-auth or --peer-trusted-ca-file, anyone who reaches "
+          "without --peer-trusted-ca-file, anyone who reaches "
               + Flag.LISTEN_PEER_URLS.dashed()
               + " is accepted as a member",
           flags.get(Flag.PEER_CERT_FILE));
@@ -123,7 +138,7 @@ final class PeerTlsOptions {
   private PeerTlsConfig ofFiles() throws UsageException {
     TlsConfig.Clients members =
         new TlsConfig.Clients(
-            required(),
+            flags.has(Flag.PEER_TRUSTED_CA_FILE),
             flags.get(Flag.PEER_TRUSTED_CA_FILE).pathOrNull(),
             flags.get(Flag.PEER_CRL_FILE).pathOrNull(),
             flags.get(Flag.PEER_CERT_ALLOWED_HOSTNAME).names());
@@ -190,7 +205,7 @@ final class PeerTlsOptions {
 
   /** Warns, as etcd does, about TLS flags that are set although there is no https URL. */
   private void warnIfTlsFlagsUnused(PeerUrl listen) throws UsageException {
-    for (Flag flag : List.of(Flag.PEER_CERT_FILE, Flag.PEER_CLIENT_CERT_AUTH, Flag.PEER_AUTO_TLS)) {
+    for (Flag flag : List.of(Flag.PEER_CERT_FILE, Flag.PEER_AUTO_TLS)) {
       if (!flags.isNoOp(flag)) {
         flags.note(
             "this flag has no effect for " + listen + ", only for members with https://",

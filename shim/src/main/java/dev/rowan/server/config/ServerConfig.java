@@ -2,6 +2,7 @@ package dev.rowan.server.config;
 
 import dev.rowan.api.access.JwtKey;
 import dev.rowan.backup.continuous.BackupConfig;
+import dev.rowan.base.etcd.HostPort;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.mirror.source.MirrorConfig;
 import dev.rowan.net.grpc.Keepalive;
@@ -16,6 +17,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -138,6 +141,15 @@ public record ServerConfig(
       metrics = List.copyOf(metrics);
       peers = List.copyOf(peers);
     }
+
+    /** Returns the hosts of the URLs at which this server is reached by clients. */
+    public Set<String> hostNames() {
+      return Stream.of(listen, http, advertise, metrics)
+          .flatMap(List::stream)
+          .flatMap(url -> Stream.ofNullable(HostPort.find(url)))
+          .map(HostPort::host)
+          .collect(Collectors.toUnmodifiableSet());
+    }
   }
 
   /**
@@ -152,15 +164,17 @@ public record ServerConfig(
    * Determines which clients may use HTTP, and what they can see without logging in.
    *
    * @param origins the foreign origins whose web pages may use the API; {@code *} for all
-   * @param hosts the host names that requests without TLS may use; {@code *} for all
-   * @param metricsPrefixes the key prefixes that /metrics may expose while authentication is
-   *     enabled; {@code *} for all
+   * @param hosts the host names that requests without TLS may use; {@code *} for all, and empty for
+   *     the default
+   * @param metricsPrefixes the key prefixes that /metrics may expose although clients must
+   *     authenticate; {@code *} for all, and null for the names of Kubernetes resources
    */
-  public record Http(Set<String> origins, Set<String> hosts, List<String> metricsPrefixes) {
+  public record Http(
+      Set<String> origins, Set<String> hosts, @Nullable List<String> metricsPrefixes) {
     public Http {
       origins = Set.copyOf(origins);
       hosts = Set.copyOf(hosts);
-      metricsPrefixes = List.copyOf(metricsPrefixes);
+      metricsPrefixes = metricsPrefixes == null ? null : List.copyOf(metricsPrefixes);
     }
   }
 
@@ -192,7 +206,7 @@ public record ServerConfig(
    * The settings for passwords and authentication tokens.
    *
    * @param jwt the key that signs and verifies tokens, or null for simple tokens
-   * @param rootPassword the content of --root-password-file, or null
+   * @param rootPassword from --root-password-file or ETCD_ROOT_PASSWORD, or null
    */
   public record Auth(@Nullable JwtKey jwt, int bcryptCost, @Nullable String rootPassword) {
     /** Omits the password. */

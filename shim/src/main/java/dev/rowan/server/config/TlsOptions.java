@@ -21,6 +21,14 @@ final class TlsOptions {
 
   private static final List<String> WILDCARDS = List.of("0.0.0.0", "::");
 
+  /** The flags that restrict which clients may connect. */
+  private static final List<Flag> CLIENT_CHECKS =
+      List.of(
+          Flag.CLIENT_CERT_AUTH,
+          Flag.TRUSTED_CA_FILE,
+          Flag.CLIENT_CRL_FILE,
+          Flag.CLIENT_CERT_ALLOWED_HOSTNAME);
+
   private final Flags flags;
   private final Addresses addresses;
 
@@ -87,17 +95,54 @@ final class TlsOptions {
     }
   }
 
-  private TlsConfig.Clients clients() throws UsageException {
-    boolean required = flags.get(Flag.CLIENT_CERT_AUTH).bool() || flags.has(Flag.TRUSTED_CA_FILE);
-    for (Flag flag : List.of(Flag.CLIENT_CRL_FILE, Flag.CLIENT_CERT_ALLOWED_HOSTNAME)) {
-      if (flags.has(flag) && !required) {
-        flags.note(
-            "this flag has no effect without --client-cert-auth or --trusted-ca-file",
-            flags.get(flag));
+  /**
+   * Rejects checks of certificates without a CA file. Java would otherwise trust its public CAs,
+   * from which anyone can get a certificate.
+   */
+  static void requireCa(Flags flags, List<Flag> checks, Flag caFile) throws UsageException {
+    if (!flags.has(caFile)) {
+      refuse(
+          flags, checks, " needs " + caFile.dashed() + ": the CA whose certificates may connect");
+    }
+  }
+
+  /** Throws if any of the given flags is in use. */
+  static void refuse(Flags flags, List<Flag> checks, String reason) throws UsageException {
+    for (Flag flag : checks) {
+      if (!flags.isNoOp(flag)) {
+        throw flags.get(flag).error(reason);
       }
     }
+  }
+
+  /**
+   * Returns a client URL that anyone can use without a certificate, or null if there is none. A
+   * Unix socket doesn't count, because only its owner can connect.
+   */
+  static @Nullable URI anonymousUrl(Flags flags, Addresses addresses) {
+    return clientUrls(addresses)
+        .filter(url -> !url.getScheme().startsWith("unix"))
+        .filter(url -> !isSecure(url) || !flags.has(Flag.TRUSTED_CA_FILE))
+        .findFirst()
+        .orElse(null);
+  }
+
+  private static Stream<URI> clientUrls(Addresses addresses) {
+    return Stream.concat(addresses.listen().stream(), addresses.http().stream());
+  }
+
+  private TlsConfig.Clients clients() throws UsageException {
+    if (addresses.listen().stream().noneMatch(TlsOptions::isSecure)) {
+      refuse(
+          flags,
+          CLIENT_CHECKS,
+          " needs TLS, but "
+              + flags.get(Flag.LISTEN_CLIENT_URLS).label()
+              + " has no https:// URL, so anyone could connect. Use https://, or remove the flag");
+    }
+    requireCa(flags, CLIENT_CHECKS, Flag.TRUSTED_CA_FILE);
     return new TlsConfig.Clients(
-        required,
+        flags.has(Flag.TRUSTED_CA_FILE),
         flags.get(Flag.TRUSTED_CA_FILE).pathOrNull(),
         flags.get(Flag.CLIENT_CRL_FILE).pathOrNull(),
         flags.get(Flag.CLIENT_CERT_ALLOWED_HOSTNAME).names());
@@ -110,10 +155,7 @@ final class TlsOptions {
   private void notePlainUrls() throws UsageException {
     for (Flag flag : List.of(Flag.CERT_FILE, Flag.CLIENT_CERT_AUTH)) {
       boolean asked = flag == Flag.CLIENT_CERT_AUTH ? flags.get(flag).bool() : flags.has(flag);
-      List<URI> plain =
-          Stream.concat(addresses.listen().stream(), addresses.http().stream())
-              .filter(url -> !isSecure(url))
-              .toList();
+      List<URI> plain = clientUrls(addresses).filter(url -> !isSecure(url)).toList();
       if (asked && !plain.isEmpty()) {
         flags.note(
             "this flag has no effect for " + plain.getFirst() + ": TLS needs https:// or unixs://",

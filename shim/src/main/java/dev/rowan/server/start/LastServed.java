@@ -33,20 +33,14 @@ import org.jspecify.annotations.Nullable;
  * @param owner as in {@link KnownState}
  * @param location a hash of the endpoint
  * @param vanished whether the store was missing, or its database unavailable, when it was last used
- * @param cleanShutdown whether the server shut down cleanly
  */
 public record LastServed(
-    Head head,
-    long epoch,
-    boolean owner,
-    long timeMillis,
-    int location,
-    boolean vanished,
-    boolean cleanShutdown) {
+    Head head, long epoch, boolean owner, long timeMillis, int location, boolean vanished) {
   private static final String PREFIX = "rowan last served";
 
   /**
    * All records have the same length, so that a single in-place write replaces the previous record.
+   * The last field is unused.
    */
   private static final String FORMAT =
       PREFIX
@@ -90,8 +84,7 @@ public record LastServed(
         field.applyAsLong(9) != 0,
         field.applyAsLong(6),
         (int) field.applyAsLong(7),
-        field.applyAsLong(8) != 0,
-        field.applyAsLong(10) != 0);
+        field.applyAsLong(8) != 0);
   }
 
   private static String content(Path file) throws IOException {
@@ -141,7 +134,7 @@ public record LastServed(
             location,
             vanished ? 1 : 0,
             owner ? 1 : 0,
-            cleanShutdown ? 1 : 0)
+            0)
         .getBytes(StandardCharsets.US_ASCII);
   }
 
@@ -158,18 +151,16 @@ public record LastServed(
   }
 
   /**
-   * Returns an updated record for a database that was unavailable at startup. The store is marked
-   * as vanished unless the server had shut down cleanly. After an unclean shutdown, the database
-   * may have crashed too, and may be empty when it recovers.
+   * Returns whether this record, which was read from the given file, describes a store at the
+   * endpoint. A record next to a SQLite file does so however the file's path is spelled.
    */
-  LastServed withOutageOf(Endpoint endpoint) {
-    return cleanShutdown || location != location(endpoint)
-        ? this
-        : new LastServed(head, epoch, owner, timeMillis, location, true, false);
+  boolean describes(Endpoint endpoint, Path file) {
+    return location == location(endpoint)
+        || (endpoint instanceof Endpoint.Sqlite && file.equals(file(endpoint, null)));
   }
 
-  boolean hasVanishedFrom(Endpoint endpoint) {
-    return vanished && location == location(endpoint);
+  LastServed asVanished() {
+    return new LastServed(head, epoch, owner, timeMillis, location, true);
   }
 
   /**
@@ -182,7 +173,7 @@ public record LastServed(
     if (store.clusterId() == head.clusterId()) {
       return new KnownState(head.revision(), head, epoch, owner, timeMillis, source);
     }
-    return hasVanishedFrom(endpoint) && head.revision() > store.revision()
+    return vanished && describes(endpoint, file) && head.revision() > store.revision()
         ? new KnownState(head.revision(), null, 0, false, timeMillis, source)
         : null;
   }

@@ -48,9 +48,6 @@ public final class LastServedWriter implements AutoCloseable {
   private boolean warned;
 
   @GuardedBy("this")
-  private boolean stopping;
-
-  @GuardedBy("this")
   private boolean closed;
 
   /**
@@ -99,8 +96,7 @@ public final class LastServedWriter implements AutoCloseable {
             !MirrorRows.follows(store.ownership()),
             clock.millis(),
             LastServed.location(endpoint),
-            vanished,
-            stopping);
+            vanished);
     try {
       if (!checked || vanished) {
         Files.createDirectories(file.toAbsolutePath().getParent());
@@ -126,7 +122,6 @@ public final class LastServedWriter implements AutoCloseable {
   @Override
   public synchronized void close() {
     boolean deleted = storeFile != null && Files.notExists(storeFile);
-    stopping = true;
     write(deleted || lostWrites.isMissing(), true);
     closed = true;
   }

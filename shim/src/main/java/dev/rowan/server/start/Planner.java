@@ -11,12 +11,14 @@ import dev.rowan.server.start.Finding.KineData;
 import dev.rowan.server.start.Finding.RowanStore;
 import dev.rowan.server.start.Finding.Unreadable;
 import dev.rowan.server.start.StartFlags.Role;
+import dev.rowan.server.start.StartPlan.Archived;
 import dev.rowan.server.start.StartPlan.CopySource;
 import dev.rowan.server.start.StartPlan.DataElsewhere;
 import dev.rowan.server.start.StartPlan.Doubt;
 import dev.rowan.server.start.StartPlan.ImportEtcd;
 import dev.rowan.server.start.StartPlan.ImportKine;
 import dev.rowan.server.start.StartPlan.Inaccessible;
+import dev.rowan.server.start.StartPlan.InspectArchive;
 import dev.rowan.server.start.StartPlan.NotMember;
 import dev.rowan.server.start.StartPlan.NotOwner;
 import dev.rowan.server.start.StartPlan.Refuse;
@@ -27,6 +29,7 @@ import dev.rowan.server.start.StartPlan.Serve;
 import dev.rowan.server.start.StartPlan.StartEmpty;
 import dev.rowan.server.start.StartPlan.TwoCandidates;
 import dev.rowan.server.start.StartPlan.Vanished;
+import dev.rowan.server.start.Survey.ArchiveContent;
 import dev.rowan.store.model.Origin;
 import java.util.List;
 import java.util.Objects;
@@ -38,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  * flags and on the data that was found (the {@link Survey}), and follows three rules:
  *
  * <ol>
- *   <li>An empty store is never started next to other data, or instead of a store that vanished,
- *       unless {@code --begin-empty} is set.
+ *   <li>An empty store is never started next to other data, or instead of a store of which a local
+ *       record or an archive remains, unless {@code --begin-empty} is set.
  *   <li>If two locations could contain the current data, and nothing proves which one does, startup
  *       is refused. Neither the revisions of different stores nor file timestamps count as proof.
  *   <li>A plan never overwrites the only copy of any data.
@@ -56,6 +59,14 @@ final class Planner {
 
   static StartPlan plan(Survey survey, StartFlags flags) {
     return new Planner(survey, flags).plan();
+  }
+
+  /**
+   * Returns the step or the refusal that precedes the creation of a new store, or null if nothing
+   * suggests that a store has been lost.
+   */
+  static @Nullable StartPlan obstacleToNewStore(Survey survey, StartFlags flags) {
+    return new Planner(survey, flags).obstacleToNewStore();
   }
 
   /**
@@ -322,25 +333,25 @@ final class Planner {
     if (flags.role() == Role.MIRROR) {
       return new CopySource(target);
     }
-    if (flags.restoreIfEmpty() && !survey.archiveEmpty()) {
+    if (flags.restoreIfEmpty() && survey.archive() == ArchiveContent.UNKNOWN) {
       return new RestoreArchive(target);
     }
     if (flags.role() == Role.JOINING_MEMBER) {
       return new StartEmpty(target, "the member gets its data from the quorum");
     }
-    // Don't report the store as vanished if its file contains a kine table with client data. In
-    // that case an operator must have replaced the file with a kine backup.
-    if (survey.vanished() != null
-        && !flags.beginEmpty()
-        && (inFile == null || !inFile.hasClientData())) {
-      return new Vanished(survey.vanished(), otherData());
-    }
     List<Finding> data = flags.beginEmpty() ? List.of() : otherData();
-    if (replaced != null && data.equals(List.of(replaced))) {
-      return new ImportKine(replaced.location(), target);
+    boolean onlyKine = replaced != null && data.equals(List.of(replaced));
+    if (!data.isEmpty() && !onlyKine) {
+      Vanished vanished = vanished();
+      return vanished != null ? vanished : new DataElsewhere(data);
     }
-    if (!data.isEmpty()) {
-      return new DataElsewhere(data);
+    // A member learns only from the other members whether it would create a store.
+    StartPlan obstacle = flags.isMember() ? null : obstacleToNewStore();
+    if (obstacle != null) {
+      return obstacle;
+    }
+    if (replaced != null && onlyKine) {
+      return new ImportKine(replaced.location(), target);
     }
     if (target.equals(survey.endpoint())) {
       return new StartEmpty(
@@ -353,6 +364,27 @@ final class Planner {
     return failure == null
         ? new ReplaceKineFile(null)
         : new Inaccessible(survey.endpoint(), failure);
+  }
+
+  private @Nullable StartPlan obstacleToNewStore() {
+    Vanished vanished = vanished();
+    if (vanished != null || flags.beginEmpty() || !flags.backsUp()) {
+      return vanished;
+    }
+    return switch (survey.archive()) {
+      case UNKNOWN -> new InspectArchive();
+      case STORE -> new Archived();
+      case EMPTY -> null;
+    };
+  }
+
+  private @Nullable Vanished vanished() {
+    // If the store's file contains a kine table with client data, an operator must have replaced
+    // the file with a kine backup.
+    KineData inFile = survey.kineInFile();
+    boolean intended = flags.beginEmpty() || (inFile != null && inFile.hasClientData());
+    LastServed record = survey.lastServed();
+    return record == null || intended ? null : new Vanished(record, otherData());
   }
 
   /**

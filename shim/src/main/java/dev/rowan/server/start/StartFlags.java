@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The flags that determine which data the server serves at startup.
  *
+ * @param backsUp whether {@code --backup-url} names an archive
  * @param replacesKine whether the command is {@code rowan kine}; always false for a quorum member
  */
 record StartFlags(
@@ -15,7 +16,8 @@ record StartFlags(
     boolean replacesKine,
     boolean beginEmpty,
     boolean ignoreNewerSource,
-    boolean restoreIfEmpty) {
+    boolean restoreIfEmpty,
+    boolean backsUp) {
 
   enum Role {
     /** A single server with a SQLite file, or an instance that uses a database server. */
@@ -40,7 +42,8 @@ record StartFlags(
         config.kine().replaced() && member == null,
         config.isOn(Flag.BEGIN_EMPTY),
         config.isOn(Flag.IGNORE_NEWER_SOURCE),
-        config.isOn(Flag.RESTORE_IF_EMPTY));
+        config.isOn(Flag.RESTORE_IF_EMPTY),
+        config.backup() != null);
   }
 
   boolean isMember() {

@@ -53,6 +53,9 @@ sealed interface StartPlan {
    */
   record ReplaceKineFile(@Nullable RowanStore store) implements StartPlan {}
 
+  /** Finds out whether the archive contains a store, waiting for the bucket if necessary. */
+  record InspectArchive() implements StartPlan {}
+
   /** Exits with an error message built by {@link StartRefusals}. */
   sealed interface Refuse extends StartPlan {}
 
@@ -60,12 +63,15 @@ sealed interface StartPlan {
   record DataElsewhere(List<Finding> data) implements Refuse {}
 
   /**
-   * The store disappeared while this server was running, and has not been restored from a backup.
+   * The store is missing, although this host's record shows that it was served from this location.
    *
    * @param data other data that was found, which may be a backup or the source from which the store
    *     was once imported
    */
   record Vanished(LastServed record, List<Finding> data) implements Refuse {}
+
+  /** The store is missing, although its archive shows that it existed. */
+  record Archived() implements Refuse {}
 
   /** Two locations could contain the current data. */
   record TwoCandidates(RowanStore store, Finding other, Doubt doubt) implements Refuse {}

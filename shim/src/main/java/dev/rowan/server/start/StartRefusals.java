@@ -2,6 +2,7 @@ package dev.rowan.server.start;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.rowan.backup.continuous.BackupConfig;
 import dev.rowan.backup.snapshot.EtcdDataDirectory;
 import dev.rowan.backup.snapshot.RestoredEtcd;
 import dev.rowan.dialects.KineTable;
@@ -17,6 +18,7 @@ import dev.rowan.server.start.Finding.Foreign;
 import dev.rowan.server.start.Finding.KineData;
 import dev.rowan.server.start.Finding.RowanStore;
 import dev.rowan.server.start.Finding.Unreadable;
+import dev.rowan.server.start.StartPlan.Archived;
 import dev.rowan.server.start.StartPlan.DataElsewhere;
 import dev.rowan.server.start.StartPlan.Doubt;
 import dev.rowan.server.start.StartPlan.Inaccessible;
@@ -34,7 +36,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,12 +62,14 @@ final class StartRefusals {
   private final StartFlags flags;
   private final @Nullable QuorumConfig member;
   private final String name;
-  private final boolean backsUp;
+  private final @Nullable BackupConfig backup;
+  private final Path recordFile;
 
   StartRefusals(
       Survey survey, StartFlags flags, @Nullable QuorumConfig member, ServerConfig config) {
     this.name = config.name();
-    this.backsUp = config.backup() != null;
+    this.backup = config.backup();
+    this.recordFile = Startup.recordFile(config);
     this.survey = survey;
     this.flags = flags;
     this.member = member;
@@ -77,14 +80,27 @@ final class StartRefusals {
       case DataElsewhere(List<Finding> data) -> dataElsewhereMessage(data);
       case TwoCandidates two -> twoCandidates(two);
       case Vanished(LastServed record, List<Finding> data) ->
-          ("the store in %s disappeared while Rowan served it or waited for its database, at"
-                  + " revision %s. Restore it, or find the right database%s%s")
+          ("the store in %s is missing, although %s shows that Rowan served it up to revision %s."
+                  + " Restore it, or correct its location%s. To replace it with a new store, delete"
+                  + " that file%s")
               .formatted(
                   survey.endpoint(),
+                  recordFile,
                   record.head().revision(),
                   data.stream()
                       .map(each -> ". " + describeHiddenData(each))
                       .collect(Collectors.joining()),
+                  BEGIN_EMPTY_ADVICE);
+      case Archived() ->
+          ("there is no store in %s, although the archive %s shows that one existed. To restore it,"
+                  + " %s. If this is a new store, give it a new prefix in --backup-url%s")
+              .formatted(
+                  survey.endpoint(),
+                  requireNonNull(backup).archive(),
+                  member == null
+                      ? "add --restore-if-empty, or run rowan restore"
+                      : "start the members that still have their data, or run rowan restore on"
+                          + " each member",
                   BEGIN_EMPTY_ADVICE);
       case NotOwner(RowanStore store) ->
           store.location()
@@ -178,7 +194,7 @@ final class StartRefusals {
       return store.location() instanceof Endpoint.Server
           ? both + ". To choose, add the name of its database to the endpoint"
           : "%s. To use the first, run: %s. To use the second, run: %s. Then start Rowan again"
-              .formatted(both, setAside(second) + linkCommands(second, store), setAside(store));
+              .formatted(both, setAside(second), setAside(store));
     }
     return ("%s. To use the first, add --ignore-newer-source, or set"
             + " ETCD_IGNORE_NEWER_SOURCE=true. To use the other data, %s")
@@ -227,7 +243,9 @@ final class StartRefusals {
     }
     if (store.location() instanceof Endpoint.Server) {
       return "delete Rowan's tables (head, instance, log, meta, store, rowan_schema_history, and if"
-          + " it kept a history: history, history_state, history_value, moment), and import again"
+          + " it kept a history: history, history_state, history_value, moment) and the file "
+          + recordFile
+          + " on each instance, and import again"
           + withoutRestore();
     }
     Path file = file(store.location());
@@ -265,13 +283,16 @@ final class StartRefusals {
    * store that is being replaced.
    */
   private String withNewArchive() {
-    return backsUp ? ". Give the new store a new prefix in --backup-url" : "";
+    return backup != null ? ". Give the new store a new prefix in --backup-url" : "";
   }
 
   /** Returns the shell command that moves a SQLite store's files into a new directory. */
   private String setAside(RowanStore store) {
     Path file = file(store.location());
     List<Path> files = new ArrayList<>(KineFile.withCompanions(file));
+    if (store.location().equals(survey.endpoint()) && Files.exists(recordFile)) {
+      files.add(recordFile.toAbsolutePath());
+    }
     if (member != null
         && store.location().equals(survey.endpoint())
         && Files.exists(member.directory())) {
@@ -283,20 +304,6 @@ final class StartRefusals {
             directory,
             files.stream().map(StartRefusals::quoted).collect(Collectors.joining(" ")),
             directory);
-  }
-
-  /**
-   * Returns the shell commands that link the old store's path to the new store. The links keep
-   * existing backup jobs working.
-   */
-  private static String linkCommands(RowanStore former, RowanStore store) {
-    Path link = file(former.location());
-    Path target = requireNonNull(file(store.location()).getFileName());
-    return Stream.of("", "-wal")
-        .map(suffix ->
-            " && ln -s %s %s"
-                .formatted(quoted(Path.of(target + suffix)), quoted(Path.of(link + suffix))))
-        .collect(Collectors.joining());
   }
 
   private static Path unusedDirectory(Path file) {
@@ -375,7 +382,7 @@ final class StartRefusals {
   }
 
   private String restoreCommand(String source, String members) {
-    return "rowan restore %s %s --name %s --initial-cluster %s"
+    return "rowan restore %s %s --name %s --bump-revision 0 --initial-cluster %s"
         .formatted(source, target(importTarget()), member == null ? name : member.name(), members);
   }
 

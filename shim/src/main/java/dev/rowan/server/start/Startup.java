@@ -17,6 +17,7 @@ import dev.rowan.dialects.StoreSummary;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.dialects.sqlite.KineFile;
 import dev.rowan.dialects.sqlite.KineGuard;
+import dev.rowan.quorum.Bootstrap;
 import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.ServerConfig;
@@ -28,17 +29,21 @@ import dev.rowan.server.start.StartPlan.CopySource;
 import dev.rowan.server.start.StartPlan.Fill;
 import dev.rowan.server.start.StartPlan.ImportEtcd;
 import dev.rowan.server.start.StartPlan.ImportKine;
+import dev.rowan.server.start.StartPlan.InspectArchive;
 import dev.rowan.server.start.StartPlan.Open;
 import dev.rowan.server.start.StartPlan.Refuse;
 import dev.rowan.server.start.StartPlan.ReplaceKineFile;
 import dev.rowan.server.start.StartPlan.RestoreArchive;
 import dev.rowan.server.start.StartPlan.Serve;
 import dev.rowan.server.start.StartPlan.StartEmpty;
+import dev.rowan.server.start.Survey.ArchiveContent;
 import dev.rowan.store.LostWrites;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Clock;
+import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.model.Origin;
 import dev.rowan.store.request.Command;
+import dev.rowan.support.Throttle;
 import dev.rowan.telemetry.logging.OutageLog;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -88,11 +93,10 @@ public final class Startup {
   private final CompletableFuture<Void> stopRequested;
   private final StartFlags flags;
   private final Surveyor surveyor;
+  private final MemoryBudget memory;
+  private final Throttle archiveWarning = new Throttle(Duration.ofSeconds(10));
 
-  /**
-   * The local record of the last served store. Null for a quorum member, or if this host has no
-   * record.
-   */
+  /** The local record of the last served store, or null if this host has none. */
   private @Nullable LastServed lastServed;
 
   /**
@@ -123,8 +127,10 @@ public final class Startup {
   public Startup(
       ServerConfig config,
       @Nullable QuorumConfig member,
+      MemoryBudget memory,
       StartPages pages,
       CompletableFuture<Void> stopRequested) {
+    this.memory = memory;
     this.config = config;
     this.member = member;
     this.pages = pages;
@@ -139,9 +145,9 @@ public final class Startup {
         surveyor.lookForStoreIn(sibling(config, config.name()), true);
       }
     }
-    lastServed = member == null ? LastServed.read(recordFile(config)) : null;
-    if (lastServed != null && lastServed.hasVanishedFrom(config.endpoint())) {
-      surveyor.recordVanished(lastServed);
+    lastServed = LastServed.read(recordFile(config));
+    if (lastServed != null && lastServed.describes(config.endpoint(), recordFile(config))) {
+      surveyor.recordLastServed(lastServed);
     }
   }
 
@@ -190,23 +196,8 @@ public final class Startup {
           throw new StartException(StartRefusals.explain(e, config.endpoint()), e);
         }
         outage.failed(e);
-        noteOutage();
       }
       pause("database");
-    }
-  }
-
-  private void noteOutage() {
-    LastServed marked = lastServed == null ? null : lastServed.withOutageOf(config.endpoint());
-    if (marked == null || marked.equals(lastServed)) {
-      return;
-    }
-    lastServed = marked;
-    surveyor.recordVanished(marked);
-    try {
-      marked.write(recordFile(config), true);
-    } catch (IOException e) {
-      LOG.atDebug().addKeyValue("error", e.toString()).log("the local record cannot be written");
     }
   }
 
@@ -217,7 +208,16 @@ public final class Startup {
     }
     for (int step = 0; step < STEPS_MAX; step++) {
       Survey survey = surveyor.survey();
+      if (lastServed != null && survey.named() == null && survey.displaced() == null) {
+        // Whatever replaces the store must not reuse its revisions.
+        lastServed = lastServed.asVanished();
+      }
       switch (Planner.plan(survey, flags)) {
+        case InspectArchive _ -> {
+          while (!inspectArchive()) {
+            pause("archive");
+          }
+        }
         case Refuse refusal -> throw refuse(survey, refusal);
         case Fill fill -> fill(survey, fill, copier);
         case ReplaceKineFile replace -> replaceKineFile(replace);
@@ -232,6 +232,39 @@ public final class Startup {
     throw new StartException(
         ("the data at %s keeps changing during startup: stop the other processes that use " + "it")
             .formatted(config.endpoint()));
+  }
+
+  /** Records whether the archive contains a store. Returns false if the bucket can't be read. */
+  private boolean inspectArchive() {
+    pages.reached(Stage.ARCHIVE);
+    try {
+      boolean used = EmptyStoreRestore.hasHeldStore(requireNonNull(config.backup()).archive());
+      surveyor.recordArchive(used ? ArchiveContent.STORE : ArchiveContent.EMPTY);
+      return true;
+    } catch (IOException e) {
+      if (archiveWarning.tryAcquire()) {
+        LOG.atError()
+            .addKeyValue("error", e.getMessage())
+            .log(
+                "there is no store, and the archive that may contain it cannot be read; delaying"
+                    + " startup. To start with an empty store, add --begin-empty");
+      }
+      return false;
+    }
+  }
+
+  /** Implements {@link Bootstrap.NewQuorumCheck} for a member without data. */
+  public boolean mayCreateQuorum() throws StartException {
+    try {
+      Survey survey = surveyor.survey();
+      return switch (Planner.obstacleToNewStore(survey, flags)) {
+        case null -> true;
+        case Refuse refusal -> throw refuse(survey, refusal);
+        default -> inspectArchive() && mayCreateQuorum();
+      };
+    } catch (LogException e) {
+      throw new StartException(StartRefusals.explain(e, config.endpoint()), e);
+    }
   }
 
   private StartException refuse(Survey survey, Refuse refusal) {
@@ -263,6 +296,9 @@ public final class Startup {
         recover(store);
         protect(locked, open.store(), store.head().clusterId());
         recordOrigin(locked, store);
+        if (flags.replacesKine() && config.endpoint() instanceof Endpoint.Sqlite) {
+          kineFile().tidy();
+        }
         report(locked, plan instanceof StartEmpty && member != null ? plan : open, store);
         confirmed = true;
         return store;
@@ -400,13 +436,6 @@ public final class Startup {
                     : "etcd or kine data next to the store is not used");
       }
     }
-    if (flags.replacesKine() && plan.store() instanceof Endpoint.Sqlite && kineFile().isLinked()) {
-      LOG.atWarn()
-          .addKeyValue("link", kineFile().staging())
-          .log(
-              "the store's former path is only a link, so tar and rsync save no data for "
-                  + "it. Back up the file that --endpoint names, and delete the link");
-    }
     if (plan.store() instanceof Endpoint.Sqlite && !plan.store().equals(survey.endpoint())) {
       LogException cause =
           survey.named() instanceof Unreadable file ? file.cause() : survey.moveFailure();
@@ -470,8 +499,7 @@ public final class Startup {
    */
   private void importKine(Survey survey, Endpoint kine, Endpoint target)
       throws LogException, StartException {
-    switch (KineImport.importAtStartup(
-        kine, target, config.limits().requestBytesMax(), stopRequested)) {
+    switch (KineImport.importAtStartup(kine, target, config.store(), memory, stopRequested)) {
       case ImportResult.Imported _ -> {
         loadReason = "it was imported from kine's table in " + kine;
         if (!kine.equals(survey.endpoint()) || kine instanceof Endpoint.Server) {
@@ -510,7 +538,7 @@ public final class Startup {
     }
     if (target.findStore(List.of()) == null) {
       ForeignDataMarker.clear(survey.endpoint());
-      surveyor.recordEmptyArchive();
+      surveyor.recordArchive(ArchiveContent.EMPTY);
     } else {
       loadReason = "it was restored from the archive";
     }
@@ -523,7 +551,7 @@ public final class Startup {
       if (store == null && file.clearStaging(() -> isPlanned(plan))) {
         new Endpoint.Sqlite(file.staging()).open(false).close();
       }
-      if (file.replace(store != null && store.wasServed(), () -> isPlanned(plan))) {
+      if (file.replace(() -> isPlanned(plan))) {
         LOG.atInfo()
             .addKeyValue("file", config.endpoint())
             .addKeyValue("kineData", Objects.toString(file.preservedFile(), "none"))

@@ -31,9 +31,8 @@ import org.jspecify.annotations.Nullable;
  *     server as a member
  * @param lastNeighbours the {@link ForeignDataMarker} from the previous startup; null if there is
  *     none
- * @param vanished the record of a store that disappeared from the endpoint while it was being
- *     served
- * @param archiveEmpty whether the archive was found to contain no backup during this startup
+ * @param lastServed this host's record of a store that it has served from the endpoint
+ * @param archive what this startup has found out about the archive
  * @param moveFailure the reason why the store could not be moved into kine's file during this
  *     startup; null if no move has been attempted
  */
@@ -47,9 +46,15 @@ record Survey(
     boolean memberDirectory,
     boolean refusedMember,
     @Nullable Map<String, Long> lastNeighbours,
-    @Nullable LastServed vanished,
-    boolean archiveEmpty,
+    @Nullable LastServed lastServed,
+    ArchiveContent archive,
     @Nullable LogException moveFailure) {
+  enum ArchiveContent {
+    UNKNOWN,
+    EMPTY,
+    STORE
+  }
+
   Survey {
     neighbours = List.copyOf(neighbours);
   }

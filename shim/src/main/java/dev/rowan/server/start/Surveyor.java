@@ -57,10 +57,10 @@ final class Surveyor {
    */
   private final Endpoint.@Nullable Server formerDatabase;
 
-  private @Nullable LastServed vanished;
+  private @Nullable LastServed lastServed;
   private @Nullable Endpoint defaultLocation;
   private boolean includeServedDefault;
-  private boolean archiveEmpty;
+  private Survey.ArchiveContent archive = Survey.ArchiveContent.UNKNOWN;
   private @Nullable LogException moveFailure;
 
   /**
@@ -103,12 +103,12 @@ final class Surveyor {
     includeServedDefault = served;
   }
 
-  void recordVanished(LastServed record) {
-    vanished = record;
+  void recordLastServed(LastServed record) {
+    lastServed = record;
   }
 
-  void recordEmptyArchive() {
-    archiveEmpty = true;
+  void recordArchive(Survey.ArchiveContent content) {
+    archive = content;
   }
 
   void recordMoveFailure(LogException failure) {
@@ -176,8 +176,8 @@ final class Surveyor {
         isNextToStore(QuorumConfig.DIRECTORY),
         isNextToStore(RefusalRecord.NAME),
         store == null ? null : ForeignDataMarker.read(endpoint, store),
-        vanished,
-        archiveEmpty,
+        lastServed,
+        archive,
         moveFailure);
   }
 

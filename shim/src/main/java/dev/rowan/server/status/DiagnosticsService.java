@@ -14,6 +14,7 @@ import dev.rowan.store.LostWrites;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.model.HistoryConfig;
+import dev.rowan.store.model.HistoryReach;
 import dev.rowan.store.model.RevisionSkip;
 import dev.rowan.store.request.Credentials;
 import dev.rowan.store.request.LinearizableRead;
@@ -134,7 +135,11 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
     }
     HistoryConfig history = config.store().history();
     if (history != null) {
-      status.setHistoryRetentionMs(history.retention().toMillis());
+      HistoryReach reach = store.historyReach();
+      status
+          .setHistoryRetentionMs(history.retention().toMillis())
+          .setHistoryReachMs(reach.millis(status.getTimeMs()))
+          .setHistoryShortened(reach.shortened());
     }
     return status.addAllProblems(Problems.of(status.build())).build();
   }

@@ -65,6 +65,7 @@ final class Problems {
         .getCertificatesList()
         .forEach(each -> of(each, status.getTimeMs()).ifPresent(problems.found::add));
     problems.backup();
+    problems.history();
     return problems.found;
   }
 
@@ -270,6 +271,15 @@ final class Problems {
       add(
           "No test restore has verified the backup for " + time(drillAge) + ".",
           "Run rowan backup verify.");
+    }
+  }
+
+  private void history() {
+    if (status.getHistoryShortened()) {
+      add(
+          "The history reaches back only %s, instead of %s."
+              .formatted(time(status.getHistoryReachMs()), time(status.getHistoryRetentionMs())),
+          "Stop any client that floods the store, raise --history-quota-bytes, or free disk space. Older changes cannot be undeleted.");
     }
   }
 

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.failover.Epoch;
 import dev.rowan.dialects.failover.RewindableLog;
 import dev.rowan.store.model.KnownState;
@@ -105,8 +104,7 @@ final class FailoverRows {
 
   /**
    * Returns an upper bound on the number of revisions that were issued after the state that these
-   * rows belong to. The result is capped, so that a clock that is wrong by decades can't exhaust
-   * the revision numbers.
+   * rows belong to.
    *
    * @param newest the highest revision that is known to have been issued
    * @param recorded supplies the time of that state if these rows don't, as in a SQLite file
@@ -114,7 +112,7 @@ final class FailoverRows {
   long revisionsToSkip(long newest, @Nullable KnownState recorded, long nowMillis) {
     long since = timeMillis() != 0 || recorded == null ? timeMillis() : recorded.timeMillis();
     Duration age = since == 0 ? Duration.ZERO : Duration.ofMillis(nowMillis - since);
-    return Math.min(RevisionSkip.amount(age), (RowId.REVISION_MAX - newest) / 16);
+    return RevisionSkip.amount(age, newest);
   }
 
   @Nullable RevisionSkip skip() {

@@ -4,12 +4,13 @@ import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogMaintenance;
+import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.SharedLog;
 import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.host.PacedJob;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.model.HistoryExclusions;
+import dev.rowan.store.model.HistoryReach;
 import dev.rowan.support.Throttle;
 import java.time.Duration;
 import java.time.Instant;
@@ -49,7 +50,7 @@ public final class HistoryExpiry {
   /** The pause between non-urgent steps. */
   private static final Duration PAUSE = Duration.ofMillis(20);
 
-  private final LogMaintenance revisionLog;
+  private final RevisionLog revisionLog;
   private final @Nullable HistoryConfig config;
   private final Sequencer sequencer;
   private final BooleanSupplier responsible;
@@ -67,6 +68,11 @@ public final class HistoryExpiry {
   private volatile @Nullable Plan done;
 
   private volatile long bytes;
+
+  private volatile HistoryReach reach = HistoryReach.UNKNOWN;
+
+  /** The value of {@link History.State#completeFrom} when {@link #reach} was measured. */
+  private long measuredFrom;
 
   /**
    * The history's target size while it is being shrunk to free space for writes. The quota still
@@ -99,7 +105,7 @@ public final class HistoryExpiry {
    * @param readers an executor whose threads may block on the database
    */
   public HistoryExpiry(
-      LogMaintenance revisionLog,
+      RevisionLog revisionLog,
       @Nullable HistoryConfig config,
       Sequencer sequencer,
       BooleanSupplier responsible,
@@ -116,7 +122,7 @@ public final class HistoryExpiry {
   }
 
   HistoryExpiry(
-      LogMaintenance revisionLog,
+      RevisionLog revisionLog,
       @Nullable HistoryConfig config,
       Sequencer sequencer,
       BooleanSupplier responsible,
@@ -139,6 +145,11 @@ public final class HistoryExpiry {
   /** Returns the size of the history in bytes, as last measured. */
   public long bytes() {
     return bytes;
+  }
+
+  /** Returns how far back the history reaches, as last measured. */
+  public HistoryReach reach() {
+    return reach;
   }
 
   private @Nullable Duration step() {
@@ -177,6 +188,12 @@ public final class HistoryExpiry {
     }
     History.State state = history.state();
     bytes = state.bytes();
+    boolean settled =
+        reach.startMillis() > 0 && !reach.shortened() && measuredFrom == state.completeFrom();
+    if (config != null && !settled) {
+      reach = new RevisionTimes(revisionLog, config, sequencer.clock()).reach(sequencer.head());
+      measuredFrom = state.completeFrom();
+    }
     Instant now = clock.now();
     boolean nothingToExpire = config == null && bytes == 0;
     if (nothingToExpire || !responsible.getAsBoolean()) {

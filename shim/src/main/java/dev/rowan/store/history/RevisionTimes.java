@@ -3,6 +3,7 @@ package dev.rowan.store.history;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
@@ -13,6 +14,7 @@ import dev.rowan.store.host.Clock;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.model.HistoryExclusions;
+import dev.rowan.store.model.HistoryReach;
 import dev.rowan.store.model.HistoryRejection;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -30,6 +32,12 @@ final class RevisionTimes {
 
   /** The maximum number of intervals in an activity response. Each interval costs one query. */
   private static final int STEPS_MAX = 60;
+
+  /**
+   * The fraction of the retention period that counts as all of it. The instance that deletes rows
+   * may have a slightly different clock.
+   */
+  private static final double FULL_REACH = 0.99;
 
   private final RevisionLog log;
   private final Clock clock;
@@ -181,8 +189,27 @@ final class RevisionTimes {
 
   /** Returns the oldest revision whose state is complete, apart from excluded keys. */
   long oldest(KeyIndexView view) throws LogException {
+    return oldest(view.compactRevision());
+  }
+
+  /**
+   * Measures how far back the history reaches. The oldest revision has a timestamp only if the
+   * history has recorded it, and has therefore lost whatever it had recorded before.
+   */
+  HistoryReach reach(Head head) throws LogException {
+    long oldest = oldest(head.compactRevision());
+    long lostMillis = oldest > FIRST ? times(new long[] {oldest})[0] : 0;
+    if (lostMillis > 0 && config != null) {
+      long ageMillis = clock.millis() - lostMillis;
+      return new HistoryReach(lostMillis, ageMillis < FULL_REACH * config.retention().toMillis());
+    }
+    long first = firstAfter(0, oldest, head.revision());
+    return new HistoryReach(first > head.revision() ? 0 : times(new long[] {first})[0], false);
+  }
+
+  private long oldest(long compactRevision) throws LogException {
     History history = log.history();
-    long inLog = Math.max(FIRST, view.compactRevision());
+    long inLog = Math.max(FIRST, compactRevision);
     return history == null ? inLog : Math.clamp(history.state().completeFrom(), FIRST, inLog);
   }
 

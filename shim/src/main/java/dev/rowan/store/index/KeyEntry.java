@@ -188,9 +188,12 @@ public final class KeyEntry {
    * its tombstone in advance, so that a deletion never raises the estimate.
    */
   long heapBytes() {
-    long charges = leaseId == 0 ? 1 : 2;
-    long olderRows = deleted() ? count : count + 1;
-    return charges * (ENTRY_HEAP_BYTES + key.length) + olderRows * OLDER_ROW_HEAP_BYTES;
+    return heapBytes(key.length, leaseId != 0, deleted() ? count : count + 1);
+  }
+
+  /** Returns the estimated heap usage of a key that has the given number of older rows. */
+  public static long heapBytes(int keyBytes, boolean leased, long olderRows) {
+    return (leased ? 2L : 1L) * (ENTRY_HEAP_BYTES + keyBytes) + olderRows * OLDER_ROW_HEAP_BYTES;
   }
 
   private long oldestBytes(int changes) {

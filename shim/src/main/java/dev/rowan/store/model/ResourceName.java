@@ -38,6 +38,15 @@ public final class ResourceName {
   }
 
   /**
+   * Returns the resource of a prefix under /registry/, without any namespace. For other prefixes,
+   * returns an empty string.
+   */
+  public static String ofKubernetes(String prefix) {
+    ByteString key = ByteString.copyFromUtf8(prefix);
+    return key.startsWith(REGISTRY) ? key.substring(0, length(key)).toStringUtf8() : "";
+  }
+
+  /**
    * Returns the length of a Kubernetes key's resource prefix.
    *
    * @param root the length of kube-apiserver's {@code --etcd-prefix}, including the trailing slash

@@ -2,6 +2,7 @@ package dev.rowan.store.model;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.failover.RewindableLog;
 import java.time.Duration;
 
@@ -54,6 +55,16 @@ public record RevisionSkip(long from, long to, long timeMillis, Cause cause) {
   public static long amount(Duration age) {
     long millis = Math.max(0, age.toMillis());
     return AMOUNT_MIN + Math.min(millis, PEAK_MAX.toMillis()) * PEAK_RATE + millis * STEADY_RATE;
+  }
+
+  /**
+   * Like {@link #amount(Duration)}, but capped, so that a clock that is wrong by decades can't
+   * exhaust the revision numbers.
+   *
+   * @param newest the highest revision that is known to have been issued
+   */
+  public static long amount(Duration age, long newest) {
+    return Math.min(amount(age), (RowId.REVISION_MAX - newest) / 16);
   }
 
   public static RevisionSkip decode(ByteString content) {

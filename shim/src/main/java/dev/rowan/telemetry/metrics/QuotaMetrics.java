@@ -12,16 +12,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BinaryOperator;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
+import java.util.function.UnaryOperator;
 
 /**
  * The quota metrics, labelled by the owner (key prefix) that uses the space. Thread-safe.
  *
- * @param shown whether a prefix may be used as a label; all other prefixes are reported as "other"
+ * @param shown returns the part of a prefix that may be used as a label; if that is empty, the
+ *     label is "other"
  */
-public record QuotaMetrics(Supplier<QuotaState> state, Predicate<String> shown)
+public record QuotaMetrics(Supplier<QuotaState> state, UnaryOperator<String> shown)
     implements MultiCollector {
   @Override
   public MetricSnapshots collect() {
@@ -87,9 +88,9 @@ public record QuotaMetrics(Supplier<QuotaState> state, Predicate<String> shown)
    */
   private String label(QuotaOwner owner) {
     String prefix = owner.getPrefix().toStringUtf8();
-    String label = owner.getSingleKey() ? prefix.substring(0, prefix.lastIndexOf('/') + 1) : prefix;
-    return !label.isEmpty() && owner.getPrefix().isValidUtf8() && shown.test(label)
-        ? label
-        : "other";
+    String label =
+        shown.apply(
+            owner.getSingleKey() ? prefix.substring(0, prefix.lastIndexOf('/') + 1) : prefix);
+    return !label.isEmpty() && owner.getPrefix().isValidUtf8() ? label : "other";
   }
 }

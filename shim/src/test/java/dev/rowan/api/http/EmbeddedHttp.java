@@ -91,7 +91,10 @@ final class EmbeddedHttp implements AutoCloseable {
     channel.pipeline().addLast(sent);
     new HttpPipeline(
             Site.forClients(
-                pages, gateway, null, new HttpOrigins(Set.of("*"), Set.of("*"), () -> false)))
+                pages,
+                gateway,
+                null,
+                new HttpOrigins(Set.of("*"), Set.of("*"), Set.of(), () -> false)))
         .serve(channel.pipeline());
   }
 

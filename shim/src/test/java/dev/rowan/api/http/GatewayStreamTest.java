@@ -48,7 +48,7 @@ class GatewayStreamTest {
             CallTracers.none(),
             new ForwardedCredentials());
     Gateway gateway = new Gateway(channel.channel(), 1_000, () -> Long.MAX_VALUE, threads, TIME);
-    var access = new HttpOrigins(Set.of("*"), Set.of("*"), () -> false);
+    var access = new HttpOrigins(Set.of("*"), Set.of("*"), Set.of(), () -> false);
     var health =
         new Health(
             LinearizableRead::run,

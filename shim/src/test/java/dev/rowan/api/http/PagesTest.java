@@ -21,6 +21,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
@@ -30,6 +31,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.OS;
 
 class PagesTest {
+  private static final HttpOrigins ACCESS =
+      new HttpOrigins(Set.of(), Set.of(), Set.of(), () -> false);
   private static final URI ANY_PORT = URI.create("http://127.0.0.1:0");
 
   private final Metrics metrics = new Metrics("1.2.3");
@@ -60,7 +63,7 @@ class PagesTest {
             () -> new Pages.Versions("3.7.3", "3.7.0", "3.7.0"),
             JsonObject::new);
     port = HttpPort.open(loops);
-    address = HttpPort.serve(port, ANY_PORT, new HttpPipeline(Site.forMetrics(pages)));
+    address = HttpPort.serve(port, ANY_PORT, new HttpPipeline(Site.forMetrics(pages, ACCESS)));
   }
 
   @AfterEach
@@ -293,7 +296,8 @@ class PagesTest {
   void errorForPortInUseIncludesUrl() {
     URI taken = URI.create("http://127.0.0.1:" + address().getPort());
 
-    assertThatThrownBy(() -> port.serve(List.of(taken), new HttpPipeline(Site.forMetrics(pages))))
+    assertThatThrownBy(
+            () -> port.serve(List.of(taken), new HttpPipeline(Site.forMetrics(pages, ACCESS))))
         .isInstanceOf(StartException.class)
         .hasMessageStartingWith("cannot listen on " + taken + ": ");
   }

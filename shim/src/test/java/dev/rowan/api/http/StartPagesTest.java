@@ -28,7 +28,8 @@ final class StartPagesTest {
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private final EventLoops loops = EventLoops.open();
   private final StartPages starting = new StartPages(checks, metrics.registry(), threads);
-  private final HttpOrigins access = new HttpOrigins(Set.of("*"), Set.of("*"), () -> false);
+  private final HttpOrigins access =
+      new HttpOrigins(Set.of("*"), Set.of("*"), Set.of(), () -> false);
   private final HttpPipeline pipeline = new HttpPipeline(Site.forClients(starting, access));
   private ClientPort port;
   private InetSocketAddress address;
@@ -88,7 +89,7 @@ final class StartPagesTest {
       assertThat(connection.send(request).readUntil("[-]non_learner failed: loading the store\n"))
           .startsWith("HTTP/1.1 503 ");
 
-      pipeline.serve(Site.forMetrics(pages()));
+      pipeline.serve(Site.forMetrics(pages(), access));
 
       assertThat(connection.send(request).readUntil("\r\n\r\nok\n")).contains("HTTP/1.1 200 OK");
     }

@@ -11,6 +11,7 @@ import dev.rowan.backup.archive.Generation;
 import dev.rowan.backup.bucket.BucketConfig;
 import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.backup.snapshot.RevisionBump;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
@@ -175,7 +176,7 @@ abstract class BackedUpStores {
 
   void restoreInto(String disk, @Nullable Moment at) throws CommandException {
     var target = new ArchiveRestore.Target(disk(disk), null);
-    var _ = ArchiveRestore.restore(archive(), at, 0, target, Progress.IGNORED);
+    var _ = ArchiveRestore.restore(archive(), at, RevisionBump.NONE, target, Progress.IGNORED);
   }
 
   /**

@@ -12,6 +12,7 @@ import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreSource;
+import dev.rowan.backup.snapshot.RevisionBump;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.MetaRows;
@@ -128,7 +129,8 @@ final class RestoresTest extends BackedUpStores {
     machine.tick();
 
     var target = new ArchiveRestore.Target(disk("b"), null);
-    String report = ArchiveRestore.restore(archive(), null, 0, target, Progress.IGNORED);
+    String report =
+        ArchiveRestore.restore(archive(), null, RevisionBump.NONE, target, Progress.IGNORED);
 
     assertThat(report).contains("revision 7, compact revision 6, 2 changes of keys");
     assertThat(content("b")).isEqualTo(machine.content());
@@ -204,7 +206,7 @@ final class RestoresTest extends BackedUpStores {
     keys = ArchiveKeys.read(root().resolve("key"));
 
     var target = new ArchiveRestore.Target(disk("b"), null);
-    assertThat(ArchiveRestore.restore(archive(), null, 0, target, Progress.IGNORED))
+    assertThat(ArchiveRestore.restore(archive(), null, RevisionBump.NONE, target, Progress.IGNORED))
         .contains("2026-12-26T10:23:25.333Z", "revision 5, compact revision 4")
         .contains("1 leases, 1 users, 1 roles");
     assertThat(content("b").keys()).containsOnlyKeys("a", "c");
@@ -222,7 +224,8 @@ final class RestoresTest extends BackedUpStores {
     var target = new ArchiveRestore.Target(disk("b"), null);
     assertThat(
             List.of(
-                ArchiveRestore.restore(archive(), null, 0, target, Progress.IGNORED),
+                ArchiveRestore.restore(
+                    archive(), null, RevisionBump.NONE, target, Progress.IGNORED),
                 ArchiveReport.list(archive()),
                 ArchiveReport.verify(archive(), Progress.IGNORED)))
         .allMatch(text -> text.contains("generation 2 was started later but contains no backup"));
@@ -235,7 +238,9 @@ final class RestoresTest extends BackedUpStores {
     Files.delete(root().resolve(newest));
 
     var target = new ArchiveRestore.Target(disk("target"), null);
-    assertThat(ArchiveRestore.restore(archive(), time(now), 0, target, Progress.IGNORED))
+    assertThat(
+            ArchiveRestore.restore(
+                archive(), time(now), RevisionBump.NONE, target, Progress.IGNORED))
         .contains(newest + " was archived but is now missing");
   }
 
@@ -265,7 +270,7 @@ final class RestoresTest extends BackedUpStores {
         List.of(new QuorumConfig.Member(7, "m", List.of(PeerUrl.parse("http://127.0.0.1:2380"))));
     var member = new SeededMember(disk(name).file(), directory.resolve(name + "/raft"), 7, members);
     var target = new ArchiveRestore.Target(disk(name), member);
-    return ArchiveRestore.restore(archive(), at, 0, target, Progress.IGNORED);
+    return ArchiveRestore.restore(archive(), at, RevisionBump.NONE, target, Progress.IGNORED);
   }
 
   @Test

@@ -10,6 +10,7 @@ import dev.rowan.backup.archive.ArchiveRestore;
 import dev.rowan.backup.archive.RestoreChain;
 import dev.rowan.backup.continuous.SimulatedS3.Refusal;
 import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.backup.snapshot.RevisionBump;
 import dev.rowan.harness.Suite;
 import dev.rowan.proto.rowanpb.Moment;
 import java.io.IOException;
@@ -180,7 +181,8 @@ final class S3DialectsTest extends BackedUpStores {
     s3.refusals =
         call -> call.name().matches("000002-.*/ready") ? new Refusal(403, "AccessDenied") : null;
     var target = new ArchiveRestore.Target(disk("target"), null);
-    assertThat(ArchiveRestore.restore(archive(), moment, 0, target, Progress.IGNORED))
+    assertThat(
+            ArchiveRestore.restore(archive(), moment, RevisionBump.NONE, target, Progress.IGNORED))
         .contains("a later generation was not considered");
   }
 

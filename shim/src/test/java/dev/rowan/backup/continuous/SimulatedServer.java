@@ -8,6 +8,7 @@ import dev.rowan.backup.bucket.Bucket;
 import dev.rowan.backup.bucket.BucketConfig;
 import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.backup.snapshot.RevisionBump;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
@@ -125,7 +126,7 @@ final class SimulatedServer {
 
   static void restore(World world, Endpoint disk, Moment at)
       throws IOException, LogException, CommandException {
-    var plan = new ArchiveRestore.Plan(_ -> 0, false, "");
+    var plan = new ArchiveRestore.Plan(_ -> RevisionBump.NONE, false, "");
     var target = new ArchiveRestore.Target(disk, null);
     var _ = ArchiveRestore.restore(world.archive(world.bucket), at, plan, target, Progress.IGNORED);
   }

@@ -17,7 +17,9 @@ import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.etcdserverpb.LeaseLeasesRequest;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.rowan.store.StoreConfig;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.model.LeaseRows;
 import dev.rowan.store.request.Command;
 import java.nio.file.Files;
@@ -146,7 +148,9 @@ class KineImportTest {
     row(1, "/a", true, false, 0, 0);
     var stopAsked = CompletableFuture.completedFuture(true);
 
-    assertThat(KineImport.importAtStartup(kine(), target(), Integer.MAX_VALUE, stopAsked))
+    assertThat(
+            KineImport.importAtStartup(
+                kine(), target(), StoreConfig.DEFAULTS, MemoryBudget.ofHeap(), stopAsked))
         .isInstanceOf(KineImport.ImportResult.Rejected.class);
     assertThat(target().findStore(List.of())).isNull();
   }
@@ -159,12 +163,20 @@ class KineImportTest {
 
     assertThat(
             KineImport.importAtStartup(
-                kine(), target(), Integer.MAX_VALUE, new CompletableFuture<>()))
+                kine(),
+                target(),
+                StoreConfig.DEFAULTS,
+                MemoryBudget.ofHeap(),
+                new CompletableFuture<>()))
         .isEqualTo(new KineImport.ImportResult.Imported());
     // A second instance that starts later finds that the store isn't empty.
     assertThat(
             KineImport.importAtStartup(
-                kine(), target(), Integer.MAX_VALUE, new CompletableFuture<>()))
+                kine(),
+                target(),
+                StoreConfig.DEFAULTS,
+                MemoryBudget.ofHeap(),
+                new CompletableFuture<>()))
         .isInstanceOfSatisfying(
             KineImport.ImportResult.DatabaseFailed.class,
             failed -> assertThat(failed.cause()).isInstanceOf(LogException.Conflict.class));
@@ -187,7 +199,11 @@ class KineImportTest {
 
       assertThat(
               KineImport.importAtStartup(
-                  kine(), target(), Integer.MAX_VALUE, new CompletableFuture<>()))
+                  kine(),
+                  target(),
+                  StoreConfig.DEFAULTS,
+                  MemoryBudget.ofHeap(),
+                  new CompletableFuture<>()))
           .isInstanceOfSatisfying(
               KineImport.ImportResult.Rejected.class,
               rejected ->
@@ -195,7 +211,11 @@ class KineImportTest {
     }
     assertThat(
             KineImport.importAtStartup(
-                kine(), target(), Integer.MAX_VALUE, new CompletableFuture<>()))
+                kine(),
+                target(),
+                StoreConfig.DEFAULTS,
+                MemoryBudget.ofHeap(),
+                new CompletableFuture<>()))
         .isEqualTo(new KineImport.ImportResult.Imported());
 
     assertThat(CopyTest.content(target())).hasSize(1 + (int) next.get());

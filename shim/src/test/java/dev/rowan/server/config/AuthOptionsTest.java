@@ -101,4 +101,16 @@ class AuthOptionsTest {
         .isInstanceOf(UsageException.class)
         .hasMessageContaining("ttl must be a duration like");
   }
+
+  @Test
+  void bitnamisVariableSetsTheRootPassword() throws UsageException {
+    Map<String, String> env = Map.of("ETCD_ROOT_PASSWORD", "secret");
+
+    var serve = (Invocation.Serve) CommandLine.parse(List.of(), env, false);
+
+    assertThat(serve.config().auth().rootPassword()).isEqualTo("secret");
+    assertThat(serve.notes()).isEmpty();
+    assertThatThrownBy(() -> CommandLine.parse(List.of("--follow=http://h:1"), env, false))
+        .hasMessageStartingWith("ETCD_ROOT_PASSWORD and --follow");
+  }
 }

@@ -68,9 +68,8 @@ class PeerTlsOptionsTest {
 
   /** As in etcd, setting a CA file is enough to make certificates mandatory. */
   @ParameterizedTest
-  @CsvSource({"--peer-client-cert-auth, true", "--peer-trusted-ca-file=ca.pem, true", "'', false"})
-  void clientCertAuthOrCaFileMakesPeerCertificatesMandatory(String flag, boolean required)
-      throws UsageException {
+  @CsvSource({"--peer-trusted-ca-file=ca.pem, true", "'', false"})
+  void caFileMakesPeerCertificatesMandatory(String flag, boolean required) throws UsageException {
     Invocation.Serve serve = serve(HTTPS + PAIR + flag);
 
     assertThat(tls(serve).own().clients().required()).isEqualTo(required);
@@ -94,11 +93,28 @@ class PeerTlsOptionsTest {
                 + " --listen-peer-urls is accepted as a member");
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "--peer-client-cert-auth",
+        "--peer-crl-file=x",
+        "--peer-cert-allowed-cn=x",
+        "--peer-cert-allowed-hostname=x"
+      })
+  void checkOfMembersIsRefusedWithoutTlsOrCa(String flag) {
+    String name = flag.replace("=x", "");
+
+    assertThatThrownBy(() -> serve(HTTP + PAIR + CA + flag))
+        .hasMessageStartingWith(name + " needs TLS");
+    assertThatThrownBy(() -> serve(HTTPS + PAIR + flag))
+        .hasMessageStartingWith(name + " needs --peer-trusted-ca-file");
+  }
+
   @Test
   void flagsWithoutEffectAreLogged() throws UsageException {
-    assertThat(serve(HTTP + PAIR + "--peer-client-cert-auth --peer-auto-tls").notes())
+    assertThat(serve(HTTP + PAIR + CA + "--peer-auto-tls").notes())
         .extracting(Flags.Note::value)
-        .containsExactly("--peer-cert-file", "--peer-client-cert-auth", "--peer-auto-tls");
+        .containsExactly("--peer-cert-file", "--peer-auto-tls");
     assertThat(serve(HTTPS + PAIR + CA + "--peer-auto-tls").notes())
         .extracting(Flags.Note::message)
         .containsExactly("this flag has no effect: a certificate file is set");

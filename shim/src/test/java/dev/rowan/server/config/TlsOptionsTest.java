@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,10 +44,43 @@ class TlsOptionsTest {
   }
 
   /** As in etcd, setting a CA file is enough to make certificates mandatory. */
+  @Test
+  void caFileMakesClientCertificatesMandatory() throws UsageException {
+    assertThat(tls(HTTPS + PAIR + "--trusted-ca-file=ca.pem").clients().required()).isTrue();
+    assertThatThrownBy(() -> serve(PAIR + "--trusted-ca-file=ca.pem"))
+        .hasMessageStartingWith("--trusted-ca-file needs TLS");
+  }
+
   @ParameterizedTest
-  @CsvSource({"--client-cert-auth", "--trusted-ca-file=ca.pem"})
-  void clientCertAuthOrCaFileMakesClientCertificatesMandatory(String flag) throws UsageException {
-    assertThat(tls(HTTPS + PAIR + flag).clients().required()).isTrue();
+  @CsvSource({"--client-cert-auth", "--client-crl-file=x", "--client-cert-allowed-hostname=x"})
+  void checkOfClientsIsRefusedWithoutTlsOrCa(String flag) {
+    String name = flag.replace("=x", "");
+
+    assertThatThrownBy(() -> serve(PAIR + flag)).hasMessageStartingWith(name + " needs TLS");
+    assertThatThrownBy(() -> serve(HTTPS + PAIR + flag))
+        .hasMessageStartingWith(name + " needs --trusted-ca-file");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--listen-client-urls=http://127.0.0.1:1 | http://127.0.0.1:1",
+        "--listen-client-urls=https://127.0.0.1:1 | https://127.0.0.1:1",
+        "--listen-client-urls=https://h:1,http://127.0.0.1:2 --trusted-ca-file=ca | http://127.0.0.1:2",
+        "--listen-client-urls=https://h:1 --listen-client-http-urls=http://h:2 --trusted-ca-file=ca | http://h:2",
+        "--listen-client-urls=https://h:1,unix:///s --trusted-ca-file=ca |"
+      })
+  void mirrorDoesNotLendItsCertificateToAnonymousClients(String flags, @Nullable String open)
+      throws UsageException {
+    String line = PAIR + "--follow=https://etcd:2379 --follow-cert=c --follow-key=k " + flags;
+
+    if (open == null) {
+      assertThat(serve(line).config().follow()).isNotNull();
+    } else {
+      assertThatThrownBy(() -> serve(line))
+          .hasMessageContaining("anyone who reaches " + open + " ");
+    }
   }
 
   @Test
@@ -125,12 +159,10 @@ class TlsOptionsTest {
 
   @Test
   void flagsWithoutEffectAreLogged() throws UsageException {
-    assertThat(serve(PAIR + "--client-cert-auth").notes())
+    String mixed = "--listen-client-urls=https://h:1,http://h:2 --trusted-ca-file=ca ";
+    assertThat(serve(mixed + PAIR + "--client-cert-auth").notes())
         .extracting(Flags.Note::value)
         .containsExactly("--cert-file", "--client-cert-auth");
-    assertThat(serve(HTTPS + PAIR + "--client-crl-file=x").notes())
-        .extracting(Flags.Note::value)
-        .containsExactly("--client-crl-file");
     assertThat(serve(HTTPS + PAIR + "--auto-tls").notes())
         .extracting(Flags.Note::value)
         .containsExactly("--auto-tls");

@@ -2,6 +2,7 @@ package dev.rowan.server.start;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.backup.snapshot.Progress;
@@ -24,15 +25,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests complete servers that are started with {@code rowan kine} on kine's database file.
@@ -94,28 +100,73 @@ class InPlaceOfKineTest {
     assertThat(served(file)).as("after a restore of kine's backup").isEqualTo("kine");
   }
 
+  /** Moves the store, and adds the links that release 0.2 left under its former name. */
+  private void moveAndLinkTheLegacyFile() throws Exception {
+    start(file).close();
+    Files.createSymbolicLink(legacy, file.getFileName());
+    Files.createSymbolicLink(Path.of(legacy + "-wal"), Path.of("state.db-wal"));
+  }
+
+  private void assertNothingRemainsUnderTheLegacyName() throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      assertThat(files).noneMatch(each -> each.toString().startsWith(legacy.toString()));
+    }
+  }
+
   @Test
-  void backupOfLegacyStorePathIncludesWritesMadeAfterUpgrade() throws Exception {
+  void legacyStoreIsMovedWithoutLeavingALink() throws Exception {
     serveInTheLegacyFile();
 
-    try (Running rowan = start(file)) {
-      assertThat(rowan.servedDataSet()).isEqualTo("legacy");
-      var _ = rowan.put(Fixtures.WHICH, "later");
+    assertThat(served(file)).isEqualTo("legacy");
+    assertNothingRemainsUnderTheLegacyName();
+    assertThat(Files.getPosixFilePermissions(directory.resolve("state.db.kine")))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+  }
 
-      assertThat(served(backUp(legacy))).isEqualTo("later");
-      assertThat(served(backUp(file))).isEqualTo("later");
-      assertThat(Files.isSameFile(Path.of(legacy + "-wal"), Path.of(file + "-wal"))).isTrue();
+  @Test
+  void linksOfThePreviousReleaseAreDeleted() throws Exception {
+    serveInTheLegacyFile();
+    moveAndLinkTheLegacyFile();
+
+    assertThat(served(file)).isEqualTo("legacy");
+    assertNothingRemainsUnderTheLegacyName();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"fair", "alarm"})
+  void importThatWouldFillTheQuotaIsRefusedWithASettingThatFits(String policy) throws Exception {
+    Fixtures.kine(file, 1);
+    for (int i = 0; i < 400; i += 100) {
+      Fixtures.execute(
+          file,
+          IntStream.range(i, i + 100)
+              .mapToObj(key -> Fixtures.put("/registry/pods/a/" + key, "randomblob(2100)"))
+              .toArray(String[]::new));
+    }
+    Map<String, String> env = new HashMap<>(Map.of("ETCD_QUOTA_POLICY", policy));
+    env.put("ETCD_QUOTA_BACKEND_BYTES", "1MiB");
+
+    Throwable refusal = catchThrowable(() -> Running.start(Fixtures.asKine(file), env));
+
+    assertThat(refusal).hasMessageContaining("Nothing was imported");
+    assertThat(new Endpoint.Sqlite(file).findKine()).isNotNull();
+    assertThat(legacy).doesNotExist();
+    env.put(
+        "ETCD_QUOTA_BACKEND_BYTES",
+        String.valueOf(refusal.getMessage()).replaceFirst(".*BYTES=(\\w+).*", "$1"));
+    try (Running rowan = Running.start(Fixtures.asKine(file), env)) {
+      assertThat(rowan.put("/registry/pods/a/new", "x".repeat(2100))).isPositive();
     }
   }
 
   @Test
   void storeIsServedAfterRestoreReplacesSymlinkWithRegularFile() throws Exception {
     serveInTheLegacyFile();
-    start(file).close();
+    moveAndLinkTheLegacyFile();
     Files.copy(backUp(file), legacy, StandardCopyOption.REPLACE_EXISTING);
 
     assertThat(served(file)).isEqualTo("legacy");
-    assertThat(legacy).isSymbolicLink();
+    assertNothingRemainsUnderTheLegacyName();
   }
 
   @Test
@@ -126,11 +177,11 @@ class InPlaceOfKineTest {
         Statement statement = litestream.createStatement()) {
       statement.execute("SELECT * FROM kine");
       assertThat(served(file)).isEqualTo("legacy");
-      assertThat(Files.isSymbolicLink(legacy)).isFalse();
+      assertThat(legacy).isRegularFile();
     }
 
     assertThat(served(file)).isEqualTo("legacy");
-    assertThat(legacy).isSymbolicLink();
+    assertNothingRemainsUnderTheLegacyName();
   }
 
   @Test
@@ -172,8 +223,7 @@ class InPlaceOfKineTest {
     serveInTheLegacyFile();
     byte[] kine = Files.readAllBytes(file);
     byte[] store = Files.readAllBytes(legacy);
-    start(file).close();
-
+    moveAndLinkTheLegacyFile();
     Files.write(legacy, store);
     Files.write(file, kine);
 
@@ -196,8 +246,7 @@ class InPlaceOfKineTest {
       leftByCrash = Files.readAllBytes(wal);
     }
     Files.write(wal, leftByCrash);
-
-    Files.delete(Path.of(legacy + "-wal"));
+    Files.createSymbolicLink(legacy, file.getFileName());
     Files.write(legacy, Files.readAllBytes(backup));
 
     assertThatThrownBy(() -> served(file)).hasMessageContaining("delete that WAL too");

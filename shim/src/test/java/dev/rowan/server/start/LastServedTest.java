@@ -1,5 +1,6 @@
 package dev.rowan.server.start;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -9,11 +10,18 @@ import com.google.protobuf.ByteString;
 import dev.rowan.cli.Main;
 import dev.rowan.dialects.RowId;
 import dev.rowan.harness.Directories;
+import dev.rowan.harness.Ports;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.server.start.Fixtures.Running;
+import dev.rowan.store.model.RevisionSkip;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -21,8 +29,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests startup after the SQLite file has been replaced with an older copy, or has disappeared. */
 class LastServedTest {
@@ -63,8 +76,7 @@ class LastServedTest {
     List<String> arguments =
         new ArrayList<>(List.of("bump", "--data-dir=" + directory.resolve("data")));
     arguments.addAll(List.of(flags));
-    var ignored = new PrintStream(OutputStream.nullOutputStream());
-    return Main.run(arguments, Map.of(), ignored, ignored);
+    return run(arguments.toArray(String[]::new));
   }
 
   @Test
@@ -124,7 +136,7 @@ class LastServedTest {
   private static void backdate(Path file, Duration age) throws IOException {
     LastServed now = requireNonNull(LastServed.read(file));
     long millis = now.timeMillis() - age.toMillis();
-    new LastServed(now.head(), now.epoch(), now.owner(), millis, now.location(), false, true)
+    new LastServed(now.head(), now.epoch(), now.owner(), millis, now.location(), false)
         .write(file, false);
   }
 
@@ -140,11 +152,125 @@ class LastServedTest {
   }
 
   @Test
-  void storeDeletedWhileServerIsStoppedIsReplacedByEmptyStore() throws Exception {
-    long first = put("old");
+  void storeDeletedWhileServerIsStoppedIsReplacedOnlyOnRequest() throws Exception {
+    long lost = put("old");
     Files.delete(file());
 
+    assertThatThrownBy(() -> put("new"))
+        .hasMessageContainingAll(file() + "-served shows", "revision " + lost, "--begin-empty");
+    assertThat(put("new", "--begin-empty")).isGreaterThan(lost + SKIPPED);
+  }
+
+  @Test
+  void deletingTheWholeDirectoryStartsANewStore() throws Exception {
+    long first = put("old");
+    Directories.delete(directory.resolve("data"));
+
     assertThat(put("new")).isEqualTo(first);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void storeOfWhichOnlyAnArchiveRemainsIsNotReplaced(boolean member) throws Exception {
+    String backup = "--backup-url=file://" + directory.resolve("bucket");
+    try (Running running = start(backup)) {
+      long _ = running.put(Fixtures.WHICH, "archived");
+      await().until(() -> run("backup", "verify", "file://" + directory.resolve("bucket")) == 0);
+    }
+    Directories.delete(directory.resolve("data"));
+    String peer = "http://127.0.0.1:" + Ports.free();
+    String[] flags =
+        member
+            ? new String[] {
+              backup, "--initial-cluster=default=" + peer, "--listen-peer-urls=" + peer
+            }
+            : new String[] {backup};
+
+    for (int restart = 0; restart < 2; restart++) {
+      assertThatThrownBy(() -> start(flags))
+          .hasMessageContainingAll("shows that one existed", "rowan restore", "--begin-empty");
+    }
+    try (Running running = start(backup, "--restore-if-empty")) {
+      assertThat(running.servedDataSet()).isEqualTo("archived");
+    }
+  }
+
+  @Test
+  void serverWithoutStoreWaitsUnreadyUntilItsArchiveCanBeRead() throws Exception {
+    Path obstacle = Files.createFile(directory.resolve("mount"));
+    String url = "http://127.0.0.1:" + Ports.free();
+    var starting =
+        new FutureTask<>(() ->
+            start("--backup-url=file://" + obstacle + "/bucket", "--listen-client-urls=" + url));
+    Thread.ofPlatform().start(starting);
+
+    try (HttpClient http = HttpClient.newHttpClient()) {
+      var ready = HttpRequest.newBuilder(URI.create(url + "/readyz")).build();
+      await()
+          .ignoreExceptions()
+          .until(() -> http.send(ready, BodyHandlers.ofString()).body().contains("the archive"));
+    }
+    assertThat(file()).doesNotExist();
+
+    Files.delete(obstacle);
+    try (Running running = starting.get()) {
+      assertThat(running.servedDataSet()).isEqualTo("empty");
+    }
+  }
+
+  @Test
+  void restoreContinuesAboveEveryServedRevisionUnlessToldToKeepThem() throws Exception {
+    long saved = put("old");
+    String snapshot = directory.resolve("snapshot").toString();
+    String data = "--data-dir=" + directory.resolve("data");
+    assertThat(run("export", snapshot, data)).isZero();
+
+    long seen = put("lost");
+    for (int restore = 0; restore < 2; restore++) {
+      Files.delete(file());
+      assertThat(run("restore", snapshot, data)).isZero();
+      long next = put("new");
+      assertThat(next).isGreaterThan(seen + RevisionSkip.MARGIN);
+      seen = next;
+    }
+
+    Files.delete(file());
+    assertThat(run("restore", snapshot, data, "--bump-revision=0")).isZero();
+    assertThat(put("migrated")).isEqualTo(saved + 1);
+  }
+
+  @Test
+  void restoreOfSeveralMembersPrintsTheNumberToUseOnEach() throws Exception {
+    long _ = put("old");
+    String snapshot = directory.resolve("snapshot").toString();
+    assertThat(run("export", snapshot, "--data-dir=" + directory.resolve("data"))).isZero();
+    Path member = directory.resolve("a");
+    List<String> restore =
+        new ArrayList<>(
+            List.of(
+                "restore",
+                snapshot,
+                "--data-dir=" + member,
+                "--name=a",
+                "--initial-cluster=a=http://127.0.0.1:1,b=http://127.0.0.1:2"));
+    var output = new ByteArrayOutputStream();
+    var printed = new PrintStream(output, true, UTF_8);
+
+    assertThat(Main.run(restore, Map.of(), printed, printed)).isOne();
+    assertThat(member).doesNotExist();
+
+    Matcher advice =
+        Pattern.compile("Add --bump-revision (\\d{10})").matcher(output.toString(UTF_8));
+    assertThat(advice.find()).as(output.toString(UTF_8)).isTrue();
+    restore.add("--bump-revision=" + advice.group(1));
+    assertThat(Main.run(restore, Map.of(), printed, printed)).isZero();
+    assertThat(output.toString(UTF_8))
+        .contains("compact revision " + (2 + Long.parseLong(advice.group(1))));
+  }
+
+  private static int run(String... arguments) {
+    var ignored = new PrintStream(OutputStream.nullOutputStream());
+    return Main.run(List.of(arguments), Map.of(), ignored, ignored);
   }
 
   @Test
@@ -155,7 +281,7 @@ class LastServedTest {
       Directories.delete(directory.resolve("data"));
     }
 
-    assertThatThrownBy(() -> put("new")).hasMessageContaining("disappeared while Rowan served it");
+    assertThatThrownBy(() -> put("new")).hasMessageContaining("is missing, although");
     long raised = put("new", "--begin-empty");
     assertThat(raised).isGreaterThan(lost + SKIPPED);
     assertThat(put("next")).isEqualTo(raised + 1);
@@ -176,7 +302,7 @@ class LastServedTest {
     // count as a backup.
     Fixtures.kine(file, 0);
     assertThatThrownBy(() -> Running.start(Fixtures.asKine(file), Map.of()))
-        .hasMessageContaining("disappeared while Rowan served it");
+        .hasMessageContaining("is missing, although");
     Fixtures.kine(file, 1);
 
     try (Running running = Running.start(Fixtures.asKine(file), Map.of())) {

@@ -21,6 +21,7 @@ import dev.rowan.server.start.StartPlan.Refuse;
 import dev.rowan.server.start.StartPlan.ReplaceKineFile;
 import dev.rowan.server.start.StartPlan.Serve;
 import dev.rowan.server.start.StartPlan.StartEmpty;
+import dev.rowan.server.start.Survey.ArchiveContent;
 import dev.rowan.store.model.Origin;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -149,10 +150,8 @@ class PlannerTest {
         file && (bits & 1) != 0,
         false,
         file && (bits & 2) != 0 ? Map.of() : null,
-        (bits & 16) != 0
-            ? new LastServed(new Head(9, 9, -1, 9, 9), 1, true, 1, 0, true, false)
-            : null,
-        (bits & 4) != 0,
+        (bits & 4) != 0 ? new LastServed(new Head(9, 9, -1, 9, 9), 1, true, 1, 0, false) : null,
+        ArchiveContent.values()[bits >> 4],
         (bits & 8) != 0 ? failure : null);
   }
 
@@ -160,10 +159,16 @@ class PlannerTest {
   static Stream<StartFlags> modes() {
     return Stream.of(Role.values())
         .flatMap(role ->
-            IntStream.range(0, 16)
+            IntStream.range(0, 32)
                 .mapToObj(bits ->
                     new StartFlags(
-                        role, (bits & 1) != 0, (bits & 2) != 0, (bits & 4) != 0, (bits & 8) != 0)))
+                        role,
+                        (bits & 1) != 0,
+                        (bits & 2) != 0,
+                        (bits & 4) != 0,
+                        (bits & 8) != 0,
+                        (bits & 16) != 0)))
+        .filter(flags -> flags.backsUp() || !flags.restoreIfEmpty())
         .filter(flags -> !(flags.isMember() && flags.replacesKine()))
         .filter(flags -> flags.role() == Role.SERVER || !flags.restoreIfEmpty());
   }
@@ -177,7 +182,7 @@ class PlannerTest {
     for (Layout layout : LAYOUTS) {
       for (List<Stored> stored : Lists.cartesianProduct(stores, stores)) {
         for (List<Data> others : Lists.cartesianProduct(data, data)) {
-          for (int bits = 0; bits < 32; bits++) {
+          for (int bits = 0; bits < 16 * ArchiveContent.values().length; bits++) {
             Survey survey =
                 survey(layout, stored.get(0), stored.get(1), others.get(0), others.get(1), bits);
             if (isPossible(survey, flags)) {
@@ -197,14 +202,21 @@ class PlannerTest {
 
   private static boolean isPossible(Survey survey, StartFlags flags) {
     boolean server = survey.endpoint() instanceof Endpoint.Server;
-    return (flags.isMember() ? !server && survey.vanished() == null : !survey.memberDirectory())
+    return (flags.isMember() ? !server : !survey.memberDirectory())
         && (!server || flags.replacesKine() || survey.displaced() == null);
   }
 
   private static @Nullable String brokenRule(Survey survey, StartFlags flags, StartPlan plan) {
     boolean begins = plan instanceof StartEmpty || plan.equals(new StartPlan.ReplaceKineFile(null));
-    if (begins && survey.vanished() != null && !flags.beginEmpty()) {
-      return "an empty store replaces one that vanished";
+    boolean mayBeLost =
+        survey.lastServed() != null
+            || (flags.backsUp() && survey.archive() != ArchiveContent.EMPTY);
+    if (begins && mayBeLost && !flags.beginEmpty()) {
+      // A member first asks the others, and runs this check only if it would create the quorum.
+      if (!flags.isMember()
+          || (survey.kineInFile() == null && Planner.obstacleToNewStore(survey, flags) == null)) {
+        return "an empty store replaces one that may have been lost";
+      }
     }
     List<RowanStore> stores =
         Stream.of(survey.displaced(), survey.named())
@@ -215,9 +227,13 @@ class PlannerTest {
     }
     return switch (plan) {
       case Refuse _ ->
-          isPlain(survey, flags) && (survey.vanished() == null || survey.named() != null)
+          isPlain(survey, flags) && (!mayBeLost || survey.named() != null)
               ? "a start without other data is not refused"
               : null;
+      case StartPlan.InspectArchive _ ->
+          survey.archive() == ArchiveContent.UNKNOWN && stores.isEmpty()
+              ? null
+              : "only a server without a store waits for its archive, and only once";
       case StartEmpty _ -> hidesData(survey, flags);
       case ReplaceKineFile(RowanStore store) ->
           store == null ? hidesData(survey, flags) : outdated(survey, flags, store);
@@ -248,7 +264,8 @@ class PlannerTest {
     if (!asked && (survey.displaced() != null || !survey.neighbours().isEmpty())) {
       return "no store starts empty next to other data";
     }
-    return flags.role() == Role.MIRROR || (flags.restoreIfEmpty() && !survey.archiveEmpty())
+    return flags.role() == Role.MIRROR
+            || (flags.restoreIfEmpty() && survey.archive() == ArchiveContent.UNKNOWN)
         ? "no store starts empty before its source or archive was asked"
         : null;
   }

@@ -188,13 +188,14 @@ class StartRefusalsTest {
   }
 
   @Test
-  void truncatedStoreIsRefusedUntilItsFileIsDeleted() throws Exception {
+  void truncatedStoreIsRefusedUntilItsFileAndItsRecordAreDeleted() throws Exception {
     assertThat(served(single(data))).isEqualTo("empty");
     Files.write(store, new byte[0]);
 
     assertThat(refusal(single(data)))
         .contains("the file is empty, although it once contained a store");
     Files.delete(store);
+    Files.delete(Path.of(store + "-served"));
     assertThat(served(single(data))).isEqualTo("empty");
   }
 
@@ -230,7 +231,7 @@ class StartRefusalsTest {
     Fixtures.etcd(data, 1);
     String peer = "http://127.0.0.1:2380";
     String restore =
-        "run: rowan restore %1$s --data-dir %1$s --name a --initial-cluster a=%2$s"
+        "run: rowan restore %1$s --data-dir %1$s --name a --bump-revision 0 --initial-cluster a=%2$s"
             .formatted(data, peer);
 
     assertThat(refusal(member(peer))).contains(restore + ". To start");
@@ -278,7 +279,7 @@ class StartRefusalsTest {
     assertThat(refusal(single(data, "--name=a", flag)))
         .contains(
             "stop the clients, and then all 2 members of that etcd cluster",
-            "run: rowan restore COPY --data-dir %s --name a --initial-cluster a=http://127.0.0.1:2380,b=http://127.0.0.1:2381"
+            "run: rowan restore COPY --data-dir %s --name a --bump-revision 0 --initial-cluster a=http://127.0.0.1:2380,b=http://127.0.0.1:2381"
                 .formatted(data));
   }
 
@@ -466,7 +467,7 @@ class StartRefusalsTest {
     assertThat(message)
         .contains("state.db (1 key at revision 3)", "state.db.rowan (1 key at revision 3)");
     assertThat(served(Fixtures.asKine(kine))).isEqualTo(expected);
-    assertThat(Files.isSameFile(data.resolve("state.db.rowan"), kine)).isTrue();
+    assertThat(data.resolve("state.db.rowan")).doesNotExist();
   }
 
   @Test

@@ -51,7 +51,8 @@ class StartupTest {
           return Store.load(endpoint.open(true), config.store(), host, cluster);
         };
     try (Store store =
-        new Startup(config, null, pages, new CompletableFuture<>()).run(opener, null)) {
+        new Startup(config, null, host.memory(), pages, new CompletableFuture<>())
+            .run(opener, null)) {
       return store.head().revision();
     }
   }

@@ -16,6 +16,7 @@ import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.model.HistoryExclusions;
+import dev.rowan.store.model.HistoryReach;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,6 +32,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class HistoryExpiryTest {
   @TempDir Path directory;
@@ -123,6 +126,32 @@ class HistoryExpiryTest {
           .until(() -> {
             expiry.check();
             return history(store).state().bytes() == 0;
+          });
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // The columns are the retention in hours, the quota, the hours reached, and the verdict.
+    "100, 1000, 10, false",
+    "4, 1000, 4, false",
+    "100, 1, 0, true"
+  })
+  void historyIsShortenedOnlyIfItLosesChangesWithinItsRetention(
+      int retention, long quota, long hours, boolean shortened) throws Exception {
+    fillHours(10, Instant.now().minusSeconds(60));
+    try (SmallStore store = SmallStore.withHistory(directory);
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
+      HistoryExpiry expiry =
+          expiry(store, config(Duration.ofHours(retention), quota), timer, timer, steadyClock());
+
+      await()
+          .untilAsserted(() -> {
+            expiry.check();
+            HistoryReach reach = expiry.reach();
+            assertThat(Duration.ofMillis(reach.millis(System.currentTimeMillis())).toHours())
+                .isEqualTo(hours);
+            assertThat(reach.shortened()).isEqualTo(shortened);
           });
     }
   }

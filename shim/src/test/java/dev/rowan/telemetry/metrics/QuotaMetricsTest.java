@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.rowan.proto.rowanpb.QuotaOwner;
 import dev.rowan.proto.rowanpb.QuotaState;
+import dev.rowan.store.model.ResourceName;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +28,7 @@ final class QuotaMetricsTest {
             .build();
 
     List<String> series = new ArrayList<>();
-    for (var metric : new QuotaMetrics(() -> state, _ -> false).collect()) {
+    for (var metric : new QuotaMetrics(() -> state, _ -> "").collect()) {
       for (var point : ((GaugeSnapshot) metric).getDataPoints()) {
         series.add(
             metric.getMetadata().getName()
@@ -41,5 +42,16 @@ final class QuotaMetricsTest {
     assertThat(series)
         .containsExactlyInAnyOrder(
             "rowan_quota_limit_bytes other 10.0", "rowan_quota_limit_used_bytes other 9.0");
+  }
+
+  @Test
+  void publicLabelOfAKubernetesOwnerOmitsItsNamespace() {
+    QuotaState state =
+        QuotaState.newBuilder().addRefused(limited("/registry/secrets/payroll/", 1, 0)).build();
+
+    assertThat(new QuotaMetrics(() -> state, ResourceName::ofKubernetes).collect())
+        .flatMap(metric -> ((GaugeSnapshot) metric).getDataPoints())
+        .map(point -> point.getLabels().get("owner"))
+        .containsExactly("/registry/secrets/");
   }
 }
