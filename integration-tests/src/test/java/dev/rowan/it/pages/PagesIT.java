@@ -255,11 +255,13 @@ class PagesIT {
                   export ETCDCTL_ENDPOINTS=https://127.0.0.1:2379 ETCDCTL_CACERT=ca.crt
                   until etcdctl --cert client.crt --key client.key endpoint health; do sleep 1; done
                   %s %s
+                  openssl verify -x509_strict -CAfile ca.crt server.crt client.crt
                   etcdctl get a || echo "refused without a certificate"
                   etcdctl --cert member.crt --key member.key get a || echo "refused as a member"
                   """
                       .formatted(GoBinaries.path(GoProgram.KINECHECK), k3s));
       assertThat(printed).contains("ok\n", "refused without a certificate", "refused as a member");
+      assertThat(printed).as("Python checks strictly").contains("server.crt: OK", "client.crt: OK");
     }
   }
 
