@@ -6,7 +6,7 @@
 {{- range $side, $tls := dict "client" $client "peer" $peer }}
 {{- if and (eq $tls.source "generated") (not $.Values.live.visible) }}
 {{- $settings := ternary (printf "certManager with %s, or secret with tls.client.clientCertAuth=true" $ownClient) "certManager or secret" (eq $side "client") }}
-{{- fail (printf "Helm can't see the cluster, as under Argo CD or helm template, so generated certificates would change at every sync: expected tls.%s.source %s. To keep a release that has no TLS as it is, set allowUnauthenticated=true" $side $settings) }}
+{{- fail (printf "Helm can't see the cluster, as under Argo CD or helm template, so generated certificates would change at every sync: expected tls.%s.source %s. To keep a release that has no TLS as it is, set allowUnauthenticated=true and, unless you have already chosen them, quota.policy=alarm and persistence.size=8Gi under quorum or file" $side $settings) }}
 {{- end }}
 {{- end }}
 {{- if not .Values.allowUnauthenticated }}
