@@ -45,6 +45,10 @@ final class KineOptions {
    */
   private static final int REQUEST_BYTES_MAX = 3 << 20;
 
+  /** The server's flags that its refusals to start recommend. */
+  private static final List<Flag> REMEDIES =
+      List.of(Flag.BEGIN_EMPTY, Flag.RESTORE_IF_EMPTY, Flag.IGNORE_NEWER_SOURCE);
+
   private static final String HELP =
       """
       Usage: rowan kine [flags]
@@ -82,6 +86,8 @@ final class KineOptions {
             Interval between progress notifications. Default: 5s.
         --log-format <plain|json>
             Format of log lines. Default: plain.
+        --begin-empty, --restore-if-empty, --ignore-newer-source
+            As for the server.
         --debug
             Log debug messages too.
         --version
@@ -130,7 +136,9 @@ final class KineOptions {
   }
 
   private static FlagType type(String name) throws UsageException {
-    if (KineFlags.SWITCHES.contains(name) || name.equals("v")) {
+    if (KineFlags.SWITCHES.contains(name)
+        || name.equals("v")
+        || REMEDIES.stream().anyMatch(flag -> flag.key().equals(name))) {
       return FlagType.BOOL;
     }
     if (KineFlags.VALUED.contains(name) || KineFlags.IGNORED.contains(name)) {
@@ -176,6 +184,11 @@ final class KineOptions {
     compact();
     store(env);
     limitRequests(env);
+    for (Flag flag : REMEDIES) {
+      if (given.flags().containsKey(flag.key())) {
+        put(flag, flag.key(), Boolean.toString(given.isOn(flag.key())));
+      }
+    }
     Flags flags = Flags.read(translated, env);
     // The quota policy defaults to "fair" because kine has no NOSPACE alarm, so its users wouldn't
     // know how to recover from one.

@@ -79,18 +79,7 @@ final class StartRefusals {
     return switch (refusal) {
       case DataElsewhere(List<Finding> data) -> dataElsewhereMessage(data);
       case TwoCandidates two -> twoCandidates(two);
-      case Vanished(LastServed record, List<Finding> data) ->
-          ("the store in %s is missing, although %s shows that Rowan served it up to revision %s."
-                  + " Restore it, or correct its location%s. To replace it with a new store, delete"
-                  + " that file%s")
-              .formatted(
-                  survey.endpoint(),
-                  recordFile,
-                  record.head().revision(),
-                  data.stream()
-                      .map(each -> ". " + describeHiddenData(each))
-                      .collect(Collectors.joining()),
-                  BEGIN_EMPTY_ADVICE);
+      case Vanished(LastServed record, List<Finding> data) -> vanished(record, data);
       case Archived() ->
           ("there is no store in %s, although the archive %s shows that one existed. To restore it,"
                   + " %s. If this is a new store, give it a new prefix in --backup-url%s")
@@ -121,6 +110,30 @@ final class StartRefusals {
               .formatted(survey.endpoint().spoolDirectory().resolve(RefusalRecord.NAME));
       case Inaccessible(Endpoint location, LogException cause) -> explain(cause, location);
     };
+  }
+
+  private String vanished(LastServed record, List<Finding> data) {
+    StringBuilder message =
+        new StringBuilder(
+            "the store in %s is missing, although %s shows that Rowan served it up to revision %s."
+                .formatted(survey.endpoint(), recordFile, record.head().revision()));
+    message.append(
+        backup == null || member != null
+            ? " Restore it, or correct its location"
+            : " Correct its location, or add --restore-if-empty to restore it from "
+                + backup.archive());
+    // No command is offered for the data of etcd or kine, because an import reuses revisions.
+    for (Finding other : data) {
+      message.append(". ");
+      message.append(
+          other instanceof Foreign
+              ? location(other)
+                  + " lacks all of Rowan's writes. If nothing newer is left, import it, and run"
+                  + " rowan bump before you start Rowan"
+              : describeHiddenData(other));
+    }
+    return "%s. If a new store is intended, delete %s%s"
+        .formatted(message, recordFile, BEGIN_EMPTY_ADVICE);
   }
 
   /**

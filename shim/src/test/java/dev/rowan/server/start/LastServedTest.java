@@ -288,6 +288,28 @@ class LastServedTest {
   }
 
   @Test
+  void lostSuccessorOfKineIsNotSilentlyReplacedByKinesOldFile() throws Exception {
+    Path file = directory.resolve("state.db");
+    Fixtures.kine(file, 1);
+    try (Running running = Running.start(Fixtures.asKine(file), Map.of())) {
+      var _ = running.put("new", "");
+    }
+    Files.delete(file);
+
+    assertThatThrownBy(() -> Running.start(Fixtures.asKine(file), Map.of()))
+        .hasMessageContainingAll(
+            "state.db.kine lacks all of Rowan's writes", "rowan bump", "delete " + file + "-served")
+        .hasMessageNotContaining("rowan import --from")
+        .hasMessageEndingWith("add --begin-empty");
+
+    List<String> arguments = new ArrayList<>(Fixtures.asKine(file));
+    arguments.add("--begin-empty");
+    try (Running running = Running.start(arguments, Map.of())) {
+      assertThat(running.put("next", "")).isPositive();
+    }
+  }
+
+  @Test
   void kineBackupIsImportedAfterStoreWasDeletedWhileRunning() throws Exception {
     Path file = directory.resolve("state.db");
     long lost = 0;
