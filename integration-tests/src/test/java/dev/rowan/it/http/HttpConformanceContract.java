@@ -24,6 +24,9 @@ abstract class HttpConformanceContract {
   private static final List<List<HttpCase>> CASES =
       List.of(PageCases.cases(), KvHttpCases.cases(), JsonCases.cases(), StreamHttpCases.cases());
 
+  /** The default of etcd, whose responses are the expected ones. */
+  static final String ALL_ORIGINS = "--cors=*";
+
   private Server subject;
 
   /** Starts the server under test with an empty store. */

@@ -12,7 +12,7 @@ final class HttpPortConformanceIT extends HttpConformanceContract {
 
   @Override
   Server startSubject() {
-    return Embedded.overSqlite("--listen-client-http-urls=http://127.0.0.1:" + port);
+    return Embedded.overSqlite(ALL_ORIGINS, "--listen-client-http-urls=http://127.0.0.1:" + port);
   }
 
   @Override

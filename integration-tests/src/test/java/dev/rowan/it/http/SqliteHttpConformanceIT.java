@@ -11,7 +11,7 @@ import dev.rowan.it.Server;
 final class SqliteHttpConformanceIT extends HttpConformanceContract {
   @Override
   Server startSubject() {
-    return Embedded.overSqlite();
+    return Embedded.overSqlite(ALL_ORIGINS);
   }
 
   @Override
