@@ -138,6 +138,29 @@ final class LaunchTest {
     assertThat(output.replaceFirst("-Drowan.terminal.*", "").strip()).isEqualTo(printed);
   }
 
+  /** A class cache that doesn't exist makes the JVM log an error. */
+  @Test
+  void jvmOnLargeHostKeepsCompressedPointersAndPrintsNothingToStandardOutput(
+      @TempDir Path directory) throws Exception {
+    Path errors = directory.resolve("errors");
+    Process jvm =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin/java").toString(),
+                "@src/main/launcher/jvm.options",
+                "-XX:MaxRAM=128g",
+                "-XX:AOTCache=" + directory.resolve("missing.aot"),
+                "-XX:+PrintFlagsFinal",
+                "-version")
+            .redirectError(errors.toFile())
+            .start();
+
+    assertThat(jvm.getInputStream().readAllBytes()).isEmpty();
+    assertThat(jvm.waitFor()).isZero();
+    assertThat(Files.readString(errors))
+        .contains("[error][aot]")
+        .containsPattern("UseCompressedOops += true");
+  }
+
   /** On macOS, the java binary on the PATH is a stub that doesn't belong to any JDK. */
   @Test
   void jdkIsFoundThroughJavaHomeToolOnMacOs(@TempDir Path directory) throws IOException {
