@@ -229,7 +229,7 @@ extraVolumeMounts: []
 initContainers: []
 sidecars: []
 
-# The heap gets half of the container's memory. See docs/choose.md for a sizing formula.
+# The heap gets half of the container's memory. See docs/choose.md for a sizing table.
 resources:
   requests:
     cpu: 250m

@@ -195,6 +195,16 @@ class ArchitectureTest {
         .check(ROWAN);
   }
 
+  @Test
+  void onlyMemoryAndItsMetricAskForTheHeapSize() {
+    noClasses()
+        .that()
+        .haveNameNotMatching(".*\\.(Memory|ProcessMetrics)")
+        .should()
+        .callMethod(Runtime.class, "maxMemory")
+        .check(ROWAN);
+  }
+
   /** An application that embeds Rowan must stay in control of its own process. */
   @Test
   void onlyCliExitsTheProcessOrConfiguresLogging() {
@@ -481,6 +491,9 @@ class ArchitectureTest {
             "TlsDetection",
             "ProtocolDetection",
             "ConnectionMemory",
+            "ConnectionCuts",
+            "MemoryPool",
+            "ResponseQueue",
             "OutboundFlow")
         .contains(type.getSimpleName());
   }

@@ -1,5 +1,6 @@
 package dev.rowan.dialects;
 
+import dev.rowan.support.Memory;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -118,11 +119,6 @@ public interface CommitLog {
   /** Returns whether rows are read from a local file, whose pages the kernel caches. */
   boolean local();
 
-  /** Returns the heap that a deletion needs with this log. The default applies to a SQLite file. */
-  default DeletionCost deletionCost() {
-    return new DeletionCost(190, 1, 0);
-  }
-
   /** Returns the number of threads that may read rows concurrently without delaying an append. */
   default int readers() {
     return READERS_MAX;
@@ -133,14 +129,11 @@ public interface CommitLog {
 
   /**
    * The maximum number of reader threads: one per processor, up to eight, plus one for small reads.
-   * There is also at most one reader for each 32 MiB of heap, because fetched rows occupy memory
-   * before they count towards any memory limit.
+   * There is also at most one reader for each 32 MiB of heap, because each has buffers of its own.
    */
   int READERS_MAX =
       Math.clamp(
-          Math.min(
-              Runtime.getRuntime().availableProcessors() + 1L,
-              Runtime.getRuntime().maxMemory() >> 25),
+          Math.min(Runtime.getRuntime().availableProcessors() + 1L, Memory.HEAP_BYTES >> 25),
           READERS_MIN,
           9);
 }

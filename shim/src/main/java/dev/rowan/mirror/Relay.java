@@ -5,6 +5,8 @@ import com.google.protobuf.Message;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Replies;
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.mirror.copy.LocalCopy;
 import dev.rowan.mirror.copy.MirrorTiming;
 import dev.rowan.mirror.copy.SourceMonitor;
@@ -25,7 +27,6 @@ import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.store.RequestChecks;
 import dev.rowan.store.host.Deadline;
 import dev.rowan.store.host.Deadlines;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.host.TimedCall;
 import dev.rowan.store.model.MirrorRows;
 import dev.rowan.store.request.Caller;
@@ -93,7 +94,7 @@ final class Relay implements AutoCloseable {
   private final Runnable checkSource;
   private final MirrorTiming timing;
   private volatile @Nullable Deadline renewing;
-  private final MemoryBudget memory;
+  private final MemoryPool memory;
   private final Set<Call<?>> pending = ConcurrentHashMap.newKeySet();
   private final AtomicLong bytes = new AtomicLong();
 
@@ -121,7 +122,7 @@ final class Relay implements AutoCloseable {
       SourceMonitor keeper,
       Runnable checkSource,
       MirrorTiming timing,
-      MemoryBudget memory) {
+      MemoryPool memory) {
     this.copy = copy;
     this.source = source;
     this.relayed = relayed;
@@ -149,7 +150,7 @@ final class Relay implements AutoCloseable {
       this.reply = reply;
       this.read =
           command instanceof Command.Txn(TxnRequest txn) && RequestChecks.readOnly(txn)
-              ? new RelayedRead(copy.store.responseMemory())
+              ? new RelayedRead(memory.responses())
               : null;
     }
 
@@ -188,6 +189,7 @@ final class Relay implements AutoCloseable {
     private void answer(Runnable answer) {
       pending.remove(this);
       bytes.addAndGet(-command.sizeBytes());
+      memory.add(Account.QUEUES, -command.sizeBytes());
       try {
         answer.run();
       } catch (RuntimeException e) {
@@ -226,10 +228,11 @@ final class Relay implements AutoCloseable {
   private <R> void admit(Command.OfClient<R> command, Caller caller, StreamObserver<R> reply) {
     Call<R> call = new Call<>(command, caller, reply);
     long waiting = bytes.getAndAdd(command.sizeBytes());
+    memory.add(Account.QUEUES, command.sizeBytes());
     pending.add(call);
     if (closed) {
       call.fail(EtcdError.STOPPED.exception());
-    } else if (waiting > memory.queueBytes() || pending.size() > COMMANDS_MAX) {
+    } else if ((waiting > 0 && memory.free(Account.QUEUES) < 0) || pending.size() > COMMANDS_MAX) {
       call.fail(EtcdError.TOO_MANY_REQUESTS.exception());
     } else {
       route(call);
@@ -343,7 +346,7 @@ final class Relay implements AutoCloseable {
       relayed.addRenewal(renewal.getID());
     }
     long responseBytesMax =
-        call.read == null ? memory.responseBytes() : call.read.responseBytesMax();
+        call.read == null ? memory.responses().bytesMax() : call.read.responseBytesMax();
     member.send(
         call.command,
         call.client,

@@ -1,6 +1,8 @@
 package dev.rowan.mirror;
 
-import dev.rowan.store.host.ResponseMemory;
+import dev.rowan.base.memory.NoMemory;
+import dev.rowan.base.memory.Reservation;
+import dev.rowan.base.memory.ResponseQueue;
 import io.grpc.Status;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -23,11 +25,15 @@ final class RelayedRead {
   /** A repeated read accepts a response that has grown by this fraction. */
   private static final int GROWTH_DIVISOR = 8;
 
-  private final ResponseMemory memory;
-  private long rejectedBytes;
-  private long reservedBytes;
+  /** The first attempt accepts this fraction of the largest response. */
+  private static final int FIRST_DIVISOR = 64;
 
-  RelayedRead(ResponseMemory memory) {
+  private final ResponseQueue memory;
+  private final Reservation reserved;
+  private long rejectedBytes;
+
+  RelayedRead(ResponseQueue memory) {
+    this.reserved = memory.reservation();
     this.memory = memory;
   }
 
@@ -35,9 +41,7 @@ final class RelayedRead {
   synchronized long responseBytesMax() {
     long bytesMax = memory.bytesMax();
     return Math.clamp(
-        rejectedBytes + rejectedBytes / GROWTH_DIVISOR,
-        ResponseMemory.smallBytesMax(bytesMax),
-        bytesMax);
+        rejectedBytes + rejectedBytes / GROWTH_DIVISOR, bytesMax / FIRST_DIVISOR, bytesMax);
   }
 
   /** Reserves memory for the next attempt. Returns false if other responses are using it. */
@@ -46,15 +50,13 @@ final class RelayedRead {
       return true;
     }
     long bytes = Math.min(COPIES * responseBytesMax(), memory.bytesMax());
-    reservedBytes = memory.tryAdd(bytes) ? bytes : 0;
-    return reservedBytes > 0;
+    return memory.tryReserve(reserved, bytes);
   }
 
   /** Ends an attempt, and returns whether it had reserved any memory. */
   synchronized boolean release() {
-    long bytes = reservedBytes;
-    reservedBytes = 0;
-    var _ = memory.add(-bytes);
+    long bytes = reserved.bytes();
+    reserved.close();
     return bytes > 0;
   }
 
@@ -72,6 +74,8 @@ final class RelayedRead {
   /** Returns the client's error if the response can never fit, and otherwise {@link Status#OK}. */
   synchronized Status checkSize() {
     long bytesMax = memory.bytesMax();
-    return rejectedBytes > bytesMax ? ResponseMemory.tooLarge(rejectedBytes, bytesMax) : Status.OK;
+    return rejectedBytes > bytesMax
+        ? NoMemory.forResponse(rejectedBytes, bytesMax).getStatus()
+        : Status.OK;
   }
 }

@@ -5,7 +5,6 @@ import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.CommitLog.Changes;
 import dev.rowan.dialects.CommitLog.LoadVisitor;
-import dev.rowan.dialects.DeletionCost;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
@@ -139,12 +138,6 @@ public final class QuorumLog implements SharedLog {
   /** Returns the number of snapshots that this member has installed since the log was opened. */
   public long installs() {
     return machine.installs();
-  }
-
-  /** A member holds the batch both as entries of the Raft log and as decoded rows. */
-  @Override
-  public DeletionCost deletionCost() {
-    return new DeletionCost(370, 2, 2);
   }
 
   @Override

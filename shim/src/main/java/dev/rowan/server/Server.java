@@ -16,6 +16,8 @@ import dev.rowan.backup.continuous.Backups;
 import dev.rowan.backup.continuous.MissingBackup;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.base.etcd.Version;
+import dev.rowan.base.memory.MemoryPool;
+import dev.rowan.base.memory.PoolSize;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.mirror.source.MirrorConfig;
 import dev.rowan.net.grpc.CallTracers;
@@ -24,6 +26,7 @@ import dev.rowan.net.grpc.EventLoops;
 import dev.rowan.net.grpc.LocalChannel;
 import dev.rowan.net.grpc.PortConfig;
 import dev.rowan.net.tls.TlsContexts;
+import dev.rowan.proto.rowanpb.MemoryStatus;
 import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.server.config.DeferredQuorum;
 import dev.rowan.server.config.Flag;
@@ -34,7 +37,6 @@ import dev.rowan.store.Store;
 import dev.rowan.store.StoreConfig;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.support.CloseStack;
 import dev.rowan.support.Memory;
 import dev.rowan.telemetry.metrics.HealthMetrics;
@@ -131,7 +133,9 @@ public final class Server implements AutoCloseable {
     HttpPipeline clients = new HttpPipeline(Site.forClients(starting, accessAtStart));
     HttpPipeline monitors = new HttpPipeline(Site.forMetrics(starting, accessAtStart));
     TlsContexts tls = config.tls() == null ? null : parts.add(TlsContexts.open(config.tls()));
-    ClientPort port = parts.add(new ClientPort(portConfig(config, tls), loops, tracers, clients));
+    MemoryPool memory = memory(config);
+    ClientPort port =
+        parts.add(new ClientPort(portConfig(config, tls), loops, tracers, clients, memory));
     clientUrls = addresses.listen();
     if (!reusePort) {
       listen(port, addresses, monitors);
@@ -139,8 +143,7 @@ public final class Server implements AutoCloseable {
 
     ThreadFactory storeThreads =
         Thread.ofPlatform().group(Thread.currentThread().getThreadGroup()).daemon(false).factory();
-    Host host =
-        new Host(storeThreads, Clock.SYSTEM, memory(config), metrics, loops::current, failed);
+    Host host = new Host(storeThreads, Clock.SYSTEM, memory, metrics, loops::current, failed);
     DeferredQuorum deferred = config.deferredQuorum();
     QuorumConfig quorum =
         deferred == null ? config.quorum() : deferred.read(Startup.restoredMembers(config));
@@ -156,6 +159,7 @@ public final class Server implements AutoCloseable {
       warnIfLargerThanVolume(store.status().getDbSizeQuota(), config.store(), file);
     }
     reportIfOverQuota(store);
+    reportIfIndexIsFull(store);
     RootUser.ensure(store, config.auth());
     BackupConfig backup = config.backup();
     // The backup is closed after the client port, so that the final upload includes the last
@@ -173,7 +177,7 @@ public final class Server implements AutoCloseable {
     services.addAll(storeServices.all());
     services.add(storeServices.diagnostics(certificates, backupMissing, host.clock(), threads));
     addLockAndElection(config, storeServices);
-    Gateway gateway = gateway(config, store, tracers, threads);
+    Gateway gateway = gateway(config, memory, tracers, threads);
     Pages pages = storeServices.pages(metrics, checks, threads);
     storeServices.warmUpLogins();
 
@@ -216,13 +220,13 @@ public final class Server implements AutoCloseable {
     var _ = port.serve(addresses.metrics(), monitors);
   }
 
-  private static MemoryBudget memory(ServerConfig config) {
+  private static MemoryPool memory(ServerConfig config) {
     long features =
         Stream.of(config.quorum(), config.backup(), config.store().history())
             .filter(Objects::nonNull)
             .count();
     int drivers = config.endpoint() instanceof Endpoint.Server ? 1 : 0;
-    return MemoryBudget.ofHeap((int) features + drivers);
+    return new MemoryPool(PoolSize.ofProcess((int) features + drivers));
   }
 
   private Mode mode(ServerConfig config, @Nullable QuorumConfig quorum) {
@@ -248,6 +252,17 @@ public final class Server implements AutoCloseable {
           .log(
               "the store exceeds its quota, so puts will fail. Unless a compaction frees "
                   + "enough space, raise --quota-backend-bytes or ETCD_QUOTA_BACKEND_BYTES");
+    }
+  }
+
+  private static void reportIfIndexIsFull(Store store) {
+    MemoryStatus memory = store.memory(_ -> false);
+    if (memory.getKeysLeft() == 0 && !store.view().awaitsPruning()) {
+      LOG.atError()
+          .addKeyValue("indexBytes", memory.getIndexBytes())
+          .addKeyValue("indexMaxBytes", memory.getIndexMaxBytes())
+          .log(
+              "the key index fills its memory, so puts will fail. Delete keys and compact, or give the server more memory");
     }
   }
 
@@ -299,20 +314,14 @@ public final class Server implements AutoCloseable {
   }
 
   private @Nullable Gateway gateway(
-      ServerConfig config, Store store, CallTracers tracers, Executor threads)
+      ServerConfig config, MemoryPool memory, CallTracers tracers, Executor threads)
       throws StartException {
     if (!config.isOn(Flag.ENABLE_GRPC_GATEWAY)) {
       return null;
     }
     threads.execute(Gateway::prepare);
-    var gateway =
-        new Gateway(
-            localChannel(config, tracers),
-            config.limits().messageBytesMax(),
-            store.responseMemory()::jsonBytesMax,
-            threads);
-    store.responseMemory().shareWithGateway(gateway::responseBytes);
-    return gateway;
+    return new Gateway(
+        localChannel(config, tracers), config.limits().messageBytesMax(), memory, threads);
   }
 
   private static HttpOrigins access(ServerConfig config, BooleanSupplier authEnabled) {

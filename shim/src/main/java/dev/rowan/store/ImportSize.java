@@ -1,7 +1,7 @@
 package dev.rowan.store;
 
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.LogRow;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.support.Units;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +28,7 @@ public final class ImportSize {
   }
 
   /** Returns which limit is too low and a setting that fits, or null if the keys fit. */
-  public @Nullable String shortage(StoreConfig config, MemoryBudget memory) {
+  public @Nullable String shortage(StoreConfig config, MemoryPool memory) {
     boolean fair = config.quotaPolicy().fair();
     long bytes = fair ? rowBytes : PAGE_FACTOR * rowBytes;
     if (config.quota() > 0 && bytes >= NEARLY_FULL * config.quota()) {
@@ -36,12 +36,12 @@ public final class ImportSize {
               + " ETCD_QUOTA_BACKEND_BYTES=%sMiB")
           .formatted(Units.size(bytes), Units.size(config.quota()), roomyMib(bytes));
     }
-    if (fair && heapBytes >= NEARLY_FULL * memory.indexBytes()) {
+    if (heapBytes >= NEARLY_FULL * memory.indexBytesMax()) {
       return ("the keys need %s of heap for their index, but it may use only %s, so the store would"
               + " refuse writes. Give Rowan %s MiB more memory")
           .formatted(
               Units.size(heapBytes),
-              Units.size(memory.indexBytes()),
+              Units.size(memory.indexBytesMax()),
               // The index gets at least a quarter of any additional memory.
               4 * roomyMib(heapBytes));
     }

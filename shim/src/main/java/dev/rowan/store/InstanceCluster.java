@@ -98,12 +98,7 @@ public final class InstanceCluster implements Cluster {
    */
   Failover bind(RewindableLog log, StoreConfig config, Host host) throws LogException {
     failover =
-        new Failover(
-            log,
-            config.failover(),
-            instances(),
-            host.memory().replayBytes(),
-            config.history() != null);
+        new Failover(log, config.failover(), instances(), host.memory(), config.history() != null);
     return failover;
   }
 

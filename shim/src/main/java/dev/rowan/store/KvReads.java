@@ -1,9 +1,11 @@
 package dev.rowan.store;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.base.memory.NoMemory;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
@@ -14,18 +16,22 @@ import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.store.apply.RangePlan;
 import dev.rowan.store.apply.ReadView;
 import dev.rowan.store.apply.ResponseRows;
+import dev.rowan.store.apply.RowRefs;
 import dev.rowan.store.apply.Selection;
+import dev.rowan.store.apply.Selection.Room;
 import dev.rowan.store.apply.TxnApplier;
 import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.host.Readers;
+import dev.rowan.store.index.ClusterPrefix;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.request.Credentials;
 import dev.rowan.store.request.LinearizableRead;
+import io.grpc.Context;
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +53,8 @@ record KvReads(
     ValueCache values,
     Consumer<LinearizableRead> gate,
     Readers smallReads,
-    Readers largeReads) {
+    Readers largeReads,
+    RefusedReads refused) {
 
   /**
    * The maximum number of attempts to read the latest state. A read is retried if its rows are
@@ -72,28 +79,59 @@ record KvReads(
 
   void range(RangeRequest request, Credentials credentials, StreamObserver<RangeResponse> reply) {
 
+    Context call = Context.current();
     whenCurrent(
         request.getSerializable(),
-        () -> rangeNow(request, permit(credentials, request), reply),
+        () -> rangeNow(request, permit(credentials, request), call, reply),
         reply);
   }
 
   private void rangeNow(
-      RangeRequest request, ReadPermit permit, StreamObserver<RangeResponse> reply) {
-    Found found = isShort(request) ? find(request, _ -> {}) : null;
-    if (found != null && found.selection.ids().length <= EVENT_LOOP_ROWS_MAX) {
-      @Nullable KeyValue[] rows = values.cached(found.selection.ids());
-      if (!hasMissingRow(rows)) {
-        respond(found, rows, permit, reply);
-        return;
-      }
+      RangeRequest request, ReadPermit permit, Context call, StreamObserver<RangeResponse> reply) {
+    Found found =
+        isShort(request) ? find(request, index.view(), new Room(Long.MAX_VALUE, false)) : null;
+    int rows = found == null ? Integer.MAX_VALUE : found.selection.refs().count();
+    if (found == null || rows > EVENT_LOOP_ROWS_MAX || !respondFromCache(found, permit, reply)) {
+      run(
+          timed -> read(request, permit, timed),
+          rows <= SMALL_ROWS_MAX,
+          request.getKey(),
+          call,
+          reply);
     }
-    boolean small = found != null && found.selection.ids().length <= SMALL_ROWS_MAX;
-    readers(small).run(timed -> read(request, found, permit, timed), reply);
   }
 
-  private Readers readers(boolean small) {
-    return small ? smallReads : largeReads;
+  private boolean respondFromCache(
+      Found found, ReadPermit permit, StreamObserver<RangeResponse> reply) {
+    RowRefs refs = found.selection.refs();
+    @Nullable KeyValue[] rows = values.cached(refs.ids());
+    if (hasMissingRow(rows) || !values.memory().responses().maySend(refs.heapBytes())) {
+      return false;
+    }
+    respond(found, rows, permit, reply);
+    return true;
+  }
+
+  /** Runs a read on a reader thread, unless its client leaves while it waits for memory. */
+  private <R> void run(
+      Readers.Task<R> task, boolean small, ByteString key, Context call, StreamObserver<R> reply) {
+    Readers.Task<R> guarded =
+        timed -> {
+          if (timed.memory().bytes() > 0 && call.isCancelled()) {
+            throw Status.CANCELLED.asRuntimeException();
+          }
+          try {
+            task.run(timed);
+          } catch (NoMemory e) {
+            refused.note(key, e);
+            throw e;
+          }
+        };
+    (small ? smallReads : largeReads).run(guarded, reply);
+  }
+
+  private ResponseRows rows(Readers.Reply<?> reply) {
+    return ResponseRows.ofRead(values, reply.memory(), reply::progress);
   }
 
   /** Returns whether a transaction reads only a few individual keys. */
@@ -122,35 +160,32 @@ record KvReads(
         || index.view().count(range.from(), range.to()) <= EVENT_LOOP_ROWS_MAX;
   }
 
-  private Found find(RangeRequest request, IntConsumer reserve) {
-    KeyIndexView view = index.view();
+  private static Found find(RangeRequest request, KeyIndexView view, Room room) {
     return new Found(
-        view, Selection.of(request, view, view.revision(), view.compactRevision(), reserve));
+        view, Selection.of(request, view, view.revision(), view.compactRevision(), room));
   }
 
   /**
-   * Reads a range on a reader thread.
-   *
-   * @param first the rows that the event loop has already selected, or null if it didn't search the
-   *     index
+   * Reads a range on a reader thread. A page of a Kubernetes resource ends early if it can't fit,
+   * because kube-apiserver continues while it has fewer keys than the count. Other clients may take
+   * a short page for the last one.
    */
-  private void read(
-      RangeRequest request,
-      @Nullable Found first,
-      ReadPermit permit,
-      Readers.Reply<RangeResponse> reply)
+  private void read(RangeRequest request, ReadPermit permit, Readers.Reply<RangeResponse> reply)
       throws LogException {
     for (int attempt = 1; ; attempt++) {
-      try (ResponseRows read = new ResponseRows(values, reply::progress)) {
-        Found found = attempt == 1 && first != null ? first : find(request, read::reserve);
-        @Nullable KeyValue[] rows = read.read(found.selection.ids());
-        // Rows can be overwritten, compacted and pruned during a read. If any are missing, a read
-        // of the latest state is retried.
-        boolean again = request.getRevision() <= 0 && hasMissingRow(rows);
-        if (!again || attempt == ATTEMPTS_MAX) {
-          respond(found, rows, permit, reply);
-          return;
-        }
+      KeyIndexView view = index.view();
+      ResponseRows read = rows(reply);
+      boolean shortens =
+          request.getLimit() > 0
+              && ClusterPrefix.isInResource(request.getKey(), request.getRangeEnd(), view);
+      Found found = find(request, view, new Room(read.bytesLeft(), shortens));
+      @Nullable KeyValue[] rows = read.read(found.selection.refs());
+      // Rows can be overwritten, compacted and pruned during a read. If any are missing, a read of
+      // the latest state is retried.
+      boolean again = request.getRevision() <= 0 && hasMissingRow(rows);
+      if (!again || attempt == ATTEMPTS_MAX) {
+        respond(found, rows, permit, reply);
+        return;
       }
     }
   }
@@ -199,20 +234,18 @@ record KvReads(
   /** Executes a read-only transaction. */
   void txn(TxnRequest request, Credentials credentials, StreamObserver<TxnResponse> reply) {
 
+    Context call = Context.current();
     whenCurrent(
         RequestChecks.serializable(request),
         () -> {
           ReadPermit permit = authenticator.permitRead(credentials, request);
-          readers(isSmall(request))
-              .run(
-                  timed -> {
-                    try (ResponseRows rows = new ResponseRows(values, timed::progress)) {
-                      TxnResponse response = txn(request, rows);
-                      permit.confirm();
-                      timed.onNext(response);
-                    }
-                  },
-                  reply);
+          Readers.Task<TxnResponse> task =
+              timed -> {
+                TxnResponse response = txn(request, rows(timed));
+                permit.confirm();
+                timed.onNext(response);
+              };
+          run(task, isSmall(request), ByteString.EMPTY, call, reply);
         },
         reply);
   }

@@ -2,6 +2,9 @@ package dev.rowan.store;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.Replies;
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.HeapCost;
+import dev.rowan.base.memory.Reservation;
 import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.Head;
@@ -10,8 +13,6 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
 import dev.rowan.proto.mvccpb.Event;
-import dev.rowan.store.host.MemoryBudget;
-import dev.rowan.store.host.ResponseMemory;
 import dev.rowan.store.model.MirrorRows;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
@@ -99,42 +100,31 @@ public final class MirrorStore {
 
   /** Returns whether the store can apply a revision with these events of the source. */
   public boolean canApply(List<Event> revision) {
-    MemoryBudget memory = parts.host.memory();
-    long replayBytes = parts.failover == null ? 0 : memory.replayBytes();
-    long free =
-        memory.bytesUntilExhausted(parts.state.index().view().heapBytesInUse() + replayBytes);
-    // Small revisions are applied even if the heap is full, because a new copy needs more memory.
     return revision.size() <= RowId.SUB_MAX + 1
-        && heapBytes(revision) <= Math.max(memory.responseBytes() / 8, free);
+        && heapBytes(revision) <= parts.host.memory().max(Account.BATCHES);
   }
 
-  /**
-   * Estimates the heap for applying events. The estimate is about a third too high, which is
-   * intended, because a revision that exhausted the heap would arrive again after every restart.
-   */
-  private long heapBytes(List<Event> events) {
+  private static long heapBytes(List<Event> events) {
     long keyBytes = 0;
-    long eventBytes = 0;
+    long valueBytes = 0;
     for (Event event : events) {
       keyBytes += event.getKv().getKey().size();
-      eventBytes += event.getSerializedSize() + EVENT_BYTES;
+      valueBytes += event.getKv().getValue().size();
     }
-    // The log's estimate includes the keys.
-    return eventBytes - keyBytes + log.deletionCost().heapBytes(events.size(), keyBytes);
+    return HeapCost.ofRevision(events.size(), keyBytes, valueBytes);
   }
 
   /** Submits the source's events, and makes the value cache leave room for them meanwhile. */
   public CompletableFuture<Set<Long>> append(Command.Copy command, Duration atMost) {
-    ResponseMemory memory = parts.state.values().responses();
-    long bytes = heapBytes(command.events());
-    var _ = memory.add(bytes);
+    Reservation memory = parts.host.memory().reservation(Account.BATCHES);
+    memory.resize(heapBytes(command.events()));
     var outcome = new CompletableFuture<Set<Long>>();
     parts.sequencer.submitLocally(
         command,
         Caller.INTERNAL,
         Replies.of(outcome::complete, outcome::completeExceptionally),
         atMost);
-    return outcome.whenComplete((_, _) -> memory.add(-bytes));
+    return outcome.whenComplete((_, _) -> memory.close());
   }
 
   /** Cancels the watchers whose next revision precedes a new copy's compact revision. */

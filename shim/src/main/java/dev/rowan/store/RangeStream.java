@@ -3,12 +3,14 @@ package dev.rowan.store;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.base.memory.Reservation;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest.SortTarget;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
 import dev.rowan.proto.etcdserverpb.RangeStreamResponse;
 import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.store.apply.ResponseRows;
 import dev.rowan.store.apply.Selection;
 import dev.rowan.store.index.KeyIndexView;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -26,6 +28,9 @@ final class RangeStream {
    * the target size (KV-21).
    */
   private static final int FIRST_CHUNK_KEYS = 10;
+
+  /** A chunk ends early at this multiple of the target size, in case its values are much larger. */
+  private static final int CHUNK_FACTOR_MAX = 16;
 
   private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
@@ -87,9 +92,10 @@ final class RangeStream {
     done = true;
   }
 
-  private void sendWhileReady() throws LogException {
+  private void sendWhileReady(Reservation memory) throws LogException {
     while (!done && !call.isCancelled()) {
-      sendChunk();
+      sendChunk(memory);
+      memory.close();
       synchronized (this) {
         if (!done && !call.isReady()) {
           running = false;
@@ -104,17 +110,15 @@ final class RangeStream {
     call.onError(error);
   }
 
-  private void sendChunk() throws LogException {
+  private void sendChunk(Reservation memory) throws LogException {
     KeyIndexView now = reads.index().view();
+    var read = ResponseRows.ofRead(reads.values(), memory, () -> {});
+    var room =
+        new Selection.Room(
+            Math.min(read.bytesLeft(), (long) CHUNK_FACTOR_MAX * chunkBytesWanted), true);
     Selection selection =
-        Selection.of(chunkRequest(), now, now.revision(), now.compactRevision(), _ -> {});
-    @Nullable KeyValue[] rows = new KeyValue[selection.ids().length];
-    long bytesMax = rows.length > 1 ? reads.values().pieceBytes() : Long.MAX_VALUE;
-    if (!reads.values().read(selection.ids(), rows, bytesMax)) {
-      // This chunk's values exceed the size limit, so retry with fewer keys.
-      chunkKeys = Math.clamp(rows.length / 2, 1, FIRST_CHUNK_KEYS);
-      return;
-    }
+        Selection.of(chunkRequest(), now, now.revision(), now.compactRevision(), room);
+    @Nullable KeyValue[] rows = read.read(selection.refs());
     RangeResponse.Builder chunk = selection.buildResponse(rows);
     if (total < 0) {
       total = chunk.getCount();
@@ -161,7 +165,7 @@ final class RangeStream {
       bytes += kv.getSerializedSize();
     }
     if (bytes < chunkBytesWanted) {
-      chunkKeys *= 2;
+      chunkKeys = 2 * keys;
     } else if (bytes > 4L * chunkBytesWanted) {
       chunkKeys = Math.max(1, chunkKeys / 2);
     }

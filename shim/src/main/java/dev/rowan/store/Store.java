@@ -7,6 +7,7 @@ import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.base.etcd.Replies;
 import dev.rowan.base.etcd.Version;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogMaintenance;
@@ -41,12 +42,12 @@ import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.proto.etcdserverpb.WatchRequest;
 import dev.rowan.proto.rowanpb.HistoryResourcesResponse;
+import dev.rowan.proto.rowanpb.MemoryStatus;
 import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.store.alarm.Alarms;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.history.HistoryStore;
 import dev.rowan.store.host.Host;
-import dev.rowan.store.host.ResponseMemory;
 import dev.rowan.store.host.Scheduler;
 import dev.rowan.store.host.Threads;
 import dev.rowan.store.model.HistoryReach;
@@ -110,7 +111,8 @@ public final class Store implements AutoCloseable {
             state.values(),
             this::whenLinearizable,
             threads.readsOn(threads.readers, config.requestTimeout()),
-            threads.readsOn(threads.largeReads(), config.requestTimeout()));
+            threads.readsOn(threads.largeReads(), config.requestTimeout()),
+            new RefusedReads(parts.host.clock()));
   }
 
   /** Opens and starts a store that has no client URLs. See {@link #load}. */
@@ -513,9 +515,28 @@ public final class Store implements AutoCloseable {
     return parts.size.bytesInUse();
   }
 
-  /** Returns the memory for responses, which the JSON gateway shares with the store. */
-  public ResponseMemory responseMemory() {
-    return parts.state.values().responses();
+  /**
+   * Returns the state of the index's memory, and the latest read that didn't fit.
+   *
+   * @param readable tests whether the caller may see a prefix
+   */
+  public MemoryStatus memory(Predicate<ByteString> readable) {
+    MemoryPool pool = parts.host.memory();
+    MemoryStatus.Builder status =
+        MemoryStatus.newBuilder()
+            .setIndexBytes(parts.state.indexBytes())
+            .setIndexMaxBytes(pool.indexBytesMax())
+            .setKeysLeft(parts.keysLeft())
+            .setResponseMaxBytes(pool.responses().bytesMax());
+    RefusedReads.Refusal refusal = reads.refused().latest();
+    if (refusal != null) {
+      status
+          .setRefusedReadMs(refusal.millis())
+          .setRefusedReadBytes(refusal.bytes())
+          .setRefusedReadPrefix(
+              readable.test(refusal.resource()) ? refusal.resource() : ByteString.EMPTY);
+    }
+    return status.build();
   }
 
   /**

@@ -1,8 +1,11 @@
 package dev.rowan.store;
 
 import com.google.common.base.Stopwatch;
+import com.google.common.collect.Maps;
 import dev.rowan.base.etcd.Identity;
+import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.base.etcd.Version;
+import dev.rowan.base.memory.Account;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
@@ -28,6 +31,7 @@ import dev.rowan.store.host.Deadlines;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.PacedJob;
 import dev.rowan.store.host.Threads;
+import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.maintenance.CompactionHashes;
@@ -78,6 +82,9 @@ final class StoreParts {
 
   /** The minimum interval between two measurements of the store's size. */
   private static final Duration SIZE_PERIOD = Duration.ofSeconds(1);
+
+  /** The length of a Kubernetes object's key. */
+  private static final int TYPICAL_KEY_BYTES = 64;
 
   final RevisionLog log;
   final StoreState state;
@@ -174,12 +181,11 @@ final class StoreParts {
     FairQuota fair =
         policy.fair()
             ? new FairQuota(
-                config.quota(),
+                new FairQuota.Space(config.quota(), size::bytesInUse),
+                new FairQuota.Space(host.memory().indexBytesMax(), state::indexBytes),
                 policy.limits(),
-                host.memory().indexBytes(),
                 index,
                 state.meta().baseline(),
-                size::bytesInUse,
                 sizeRefresh::isPending,
                 host.clock())
             : null;
@@ -212,6 +218,8 @@ final class StoreParts {
             !policy.fair(),
             this::owns,
             size,
+            state::indexBytes,
+            host.memory().indexBytesMax(),
             state.alarms(),
             sequencer,
             identity.memberId());
@@ -290,13 +298,20 @@ final class StoreParts {
         () -> earlyCompaction == null ? 0 : earlyCompaction.count(),
         "rowan_quota_compactions");
     register.gauge(
-        "Estimated heap usage of the key index.",
-        () -> state.index().view().bytes().heap(),
+        "Estimated heap usage of the key index and the leases.",
+        state::indexBytes,
         "rowan_index_memory_bytes");
     register.gauge(
         "Heap that is available to the key index.",
-        host.memory()::indexBytes,
+        host.memory()::indexBytesMax,
         "rowan_index_memory_max_bytes");
+    register.gauge(
+        "rowan_memory_bytes",
+        "Bytes in each account of the memory pool.",
+        "account",
+        Maps.uniqueIndex(List.of(Account.values()), Account::label),
+        account ->
+            account == Account.CACHE ? state.values().bytesOnHeap() : host.memory().used(account));
     register.info(
         "etcd_server_id", "Member ID.", "server_id", Long.toHexString(role.identity().memberId()));
     register.info("etcd_server_version", "Version of etcd's API.", "server_version", Version.ETCD);
@@ -327,7 +342,7 @@ final class StoreParts {
             if (size.isDue()) {
               measure.start();
             }
-            if (quota.needsPruning(state.index().view().bytes().reclaimable())) {
+            if (quota.needsPruning(state.index().view().bytes())) {
               pruner.shortenHolds();
             }
           }
@@ -386,6 +401,19 @@ final class StoreParts {
             () -> role.leadership().isLeader() && owns(),
             (command, reply) -> sequencer.submit(command, Caller.INTERNAL, reply))
         .ifPresent(auto -> threads.every(auto.period(), auto::step));
+  }
+
+  /** Returns how many more keys of the average size fit in the index before puts are refused. */
+  long keysLeft() {
+    KeyIndexView view = state.index().view();
+    long keys = view.count(KeyRange.all().from(), null);
+    long keyBytes =
+        keys == 0
+            ? KeyEntry.heapBytes(TYPICAL_KEY_BYTES, false, 1)
+            : view.bytes().liveHeap() / keys;
+    long bytesMax = host.memory().indexBytesMax();
+    long usable = config.quotaPolicy().fair() ? FairQuota.ordinaryBytes(bytesMax) : bytesMax;
+    return Math.max(0, usable - state.indexBytes()) / keyBytes;
   }
 
   Leadership leadership() {

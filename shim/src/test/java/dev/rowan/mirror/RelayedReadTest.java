@@ -3,14 +3,13 @@ package dev.rowan.mirror;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.Replies;
+import dev.rowan.base.memory.Pools;
+import dev.rowan.base.memory.ResponseQueue;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
-import dev.rowan.store.host.MemoryBudget;
-import dev.rowan.store.host.ResponseMemory;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.Status;
@@ -29,12 +28,8 @@ import org.junit.jupiter.api.Test;
  * error, which a new version of gRPC could change.
  */
 class RelayedReadTest {
-  private static final int MEMORY_BYTES = 1 << 14;
-
-  private final ResponseMemory memory =
-      new ResponseMemory(
-          new MemoryBudget(0, 0, MEMORY_BYTES, 0, 0),
-          Caffeine.newBuilder().maximumSize(0).build().policy().eviction().orElseThrow());
+  private final ResponseQueue memory = Pools.of(64, 2).responses();
+  private final int memoryBytes = (int) memory.bytesMax();
   private Server source;
   private ManagedChannel channel;
 
@@ -82,7 +77,7 @@ class RelayedReadTest {
 
   @Test
   void largeReadIsRepeatedOnceAnotherHasReleasedItsMemory() {
-    int valueBytes = MEMORY_BYTES / 3;
+    int valueBytes = memoryBytes / 3;
     RelayedRead first = rejectedOnce(valueBytes);
     RelayedRead second = rejectedOnce(valueBytes);
 
@@ -97,7 +92,7 @@ class RelayedReadTest {
 
   @Test
   void responseLargerThanAllMemoryIsRefused() {
-    assertThat(rejectedOnce(MEMORY_BYTES).checkSize().getCode())
+    assertThat(rejectedOnce(memoryBytes).checkSize().getCode())
         .isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
   }
 }

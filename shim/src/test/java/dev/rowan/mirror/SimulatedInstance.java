@@ -1,6 +1,8 @@
 package dev.rowan.mirror;
 
 import com.google.common.base.Throwables;
+import dev.rowan.base.memory.MemoryPool;
+import dev.rowan.base.memory.PoolSize;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.DatabaseLog;
@@ -14,7 +16,6 @@ import dev.rowan.store.Store;
 import dev.rowan.store.commit.InterceptedLog;
 import dev.rowan.store.host.Deadline;
 import dev.rowan.store.host.Host;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.model.MirrorRows;
 import java.io.IOException;
 import java.lang.reflect.Method;
@@ -29,8 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedInstance implements AutoCloseable {
   /** A heap that is too small for the events of the operator's largest deletion. */
-  private static final MemoryBudget MEMORY =
-      new MemoryBudget(64 << 10, MemoryBudget.QUEUE_BYTES, 1 << 20, 1 << 20, 0);
+  private static final PoolSize MEMORY = new PoolSize(32 << 20, 8 << 20, 64 << 10);
 
   final Faults faults = new Faults();
   final FaultyLink link;
@@ -47,7 +47,7 @@ final class SimulatedInstance implements AutoCloseable {
       throws LogException, IOException {
     this.simulation = simulation;
     link = new FaultyLink(faults, this::crash, this::stall, simulation);
-    Host host = Host.of(MEMORY, this::failed).withClock(simulation.clock);
+    Host host = Host.of(new MemoryPool(MEMORY), this::failed).withClock(simulation.clock);
     DatabaseLog log =
         simulation.shared ? InterceptedLog.shared(this::call) : InterceptedLog.of(this::call);
     Store store = InProcessServer.load(log, host);

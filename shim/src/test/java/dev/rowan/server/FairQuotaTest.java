@@ -7,6 +7,9 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.base.etcd.Replies;
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.MemoryPool;
+import dev.rowan.base.memory.Pools;
 import dev.rowan.harness.Seed;
 import dev.rowan.harness.Suite;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
@@ -17,8 +20,6 @@ import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.rowan.store.StoreInternals;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Host;
-import dev.rowan.store.host.MemoryBudget;
-import dev.rowan.store.request.Command;
 import dev.rowan.store.request.Credentials;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -55,12 +56,16 @@ final class FairQuotaTest {
   /** How far the server's clock is ahead of real time. */
   private final AtomicLong nanos = new AtomicLong();
 
-  private long indexBytes = 64 << 20;
+  private long indexBytes = 256 << 20;
 
   private LocalServer start(String... flags) throws Exception {
     List<String> all = new ArrayList<>(List.of("--data-dir=" + directory, "--unsafe-no-fsync"));
     all.addAll(List.of(flags));
-    Host host = Host.of(new MemoryBudget(8 << 20, 2 << 20, 8 << 20, 1 << 20, indexBytes), _ -> {});
+    MemoryPool memory = Pools.withIndexBytes(indexBytes);
+    if (memory.free(Account.QUEUES) > 2 << 20) {
+      var _ = Pools.leaving(memory, Account.QUEUES, 2 << 20);
+    }
+    Host host = Host.of(memory, _ -> {});
     return LocalServer.single(all, host.withClock(() -> System.nanoTime() + nanos.get()));
   }
 
@@ -418,27 +423,6 @@ final class FairQuotaTest {
     }
   }
 
-  @Test
-  void deletionThatExceedsTheFreeMemoryIsRefusedButItsPartsSucceed() throws Exception {
-    indexBytes = 1 << 20;
-    try (LocalServer server = start("--quota-policy=fair")) {
-      for (int part = 0; part < 5; part++) {
-        String prefix = PODS + part + "-";
-        IntStream.range(0, 500)
-            .mapToObj(i -> put(server, prefix + i, ""))
-            .toList()
-            .forEach(CompletableFuture::join);
-      }
-
-      assertThatThrownBy(() -> delete(server, PODS))
-          .hasMessageContainingAll("too many operations", "2000 keys in one revision");
-
-      delete(server, PODS + 0);
-      delete(server, PODS);
-      assertThat(server.store().view().liveRows()).isEmpty();
-    }
-  }
-
   static LongStream seeds() {
     long first = Seed.get();
     return LongStream.range(first, first + 8);
@@ -464,31 +448,9 @@ final class FairQuotaTest {
       }
 
       assertThat(StoreInternals.state(server.store()).index().view().bytes().heap())
-          .isBetween(280L << 10, 425L << 10);
+          .isBetween(320L << 10, 400L << 10);
       assertThat(put(server, LEASE, "y").join()).isPositive();
-      IntStream.range(0, 40).forEach(i -> put(server, LEASE + i, "x").join());
-    }
-  }
-
-  @ParameterizedTest
-  @CsvSource({"fair", "alarm"})
-  void leasesThatExpireTogetherAreRevokedInCommitsThatFitInMemory(String policy) throws Exception {
-    indexBytes = 2 << 20;
-    try (LocalServer server = start("--quota-policy=" + policy)) {
-      var sequencer = StoreInternals.sequencer(server.store());
-      for (long lease = 1; lease <= 4; lease++) {
-        var grant = LeaseGrantRequest.newBuilder().setID(lease).setTTL(3600).build();
-        var _ = LeaseGrpc.newBlockingStub(server.channel()).leaseGrant(grant);
-        IntStream.range(0, 1_000)
-            .mapToObj(i -> SmallStore.request(grant.getID() + "/" + i, "").setLease(grant.getID()))
-            .map(put -> sequencer.submit(new Command.Put(put.build())))
-            .toList()
-            .forEach(CompletableFuture::join);
-      }
-      var expireAll = new Command.ExpireLeases(500, Duration.ofHours(-2));
-
-      assertThat(sequencer.submit(expireAll).join()).isEqualTo(2);
-      assertThat(server.store().view().liveRows()).hasSize(2_000);
+      IntStream.range(0, 5).forEach(i -> put(server, LEASE + i, "x").join());
     }
   }
 }

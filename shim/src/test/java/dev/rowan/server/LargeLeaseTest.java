@@ -4,16 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.MemoryPool;
+import dev.rowan.base.memory.Pools;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
 import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.rowan.proto.etcdserverpb.AlarmType;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.store.StoreInternals;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Host;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.request.Command;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,8 +32,10 @@ import org.junit.jupiter.api.io.TempDir;
 final class LargeLeaseTest {
   private static final long LEASE = 7;
 
-  /** The number of keys that one commit deletes when the index has filled its budget. */
-  private static final int PART_KEYS = 2_000;
+  /**
+   * The number of keys that one commit deletes with the smallest minimum of a batch, rounded down.
+   */
+  private static final int PART_KEYS = 4_000;
 
   /** Treats leases as expired two hours early. */
   private static final Command.ExpireLeases EXPIRE =
@@ -36,8 +43,9 @@ final class LargeLeaseTest {
 
   @TempDir Path directory;
 
-  private LocalServer start(long responseBytes) throws Exception {
-    var memory = new MemoryBudget(1 << 20, 8 << 20, responseBytes, 1 << 20, 64 << 10);
+  private LocalServer start(boolean scarce) throws Exception {
+    MemoryPool memory = Pools.of(48, 24);
+    memory.add(Account.CONNECTIONS, scarce ? 48 << 20 : 0);
     return LocalServer.single(
         List.of("--data-dir=" + directory, "--unsafe-no-fsync"), Host.of(memory, _ -> {}));
   }
@@ -86,7 +94,7 @@ final class LargeLeaseTest {
 
   @Test
   void leaseThatFitsInTheFreeMemoryExpiresInOneRevision() throws Exception {
-    try (LocalServer server = start(8 << 20)) {
+    try (LocalServer server = start(false)) {
       long revision = attach(server, 3 * PART_KEYS);
 
       assertThat(submit(server, EXPIRE).join()).isOne();
@@ -98,7 +106,7 @@ final class LargeLeaseTest {
 
   @Test
   void leaseThatExceedsTheFreeMemoryExpiresInParts() throws Exception {
-    try (LocalServer server = start(1 << 20)) {
+    try (LocalServer server = start(true)) {
       long revision = attach(server, 3 * PART_KEYS);
 
       assertThat(submit(server, EXPIRE).join()).isZero();
@@ -111,13 +119,13 @@ final class LargeLeaseTest {
 
   @Test
   void partlyDeletedLeaseCannotBeRenewedAfterRestart() throws Exception {
-    try (LocalServer server = start(1 << 20)) {
+    try (LocalServer server = start(true)) {
       var _ = attach(server, 4 * PART_KEYS);
       var _ = submit(server, EXPIRE);
       var _ = submit(server, alarm(AlarmAction.ACTIVATE)).join();
     }
 
-    try (LocalServer server = start(1 << 20)) {
+    try (LocalServer server = start(true)) {
       assertThat(keys(server)).isBetween(1L, 3L * PART_KEYS);
       assertThat(renew(server)).isZero();
 
@@ -130,23 +138,23 @@ final class LargeLeaseTest {
   @Test
   void partlyDeletedLeaseContinuesInPartsAlthoughTheRestWouldFit() throws Exception {
     long revision;
-    try (LocalServer server = start(1 << 20)) {
+    try (LocalServer server = start(true)) {
       revision = attach(server, 4 * PART_KEYS);
       var _ = submit(server, EXPIRE);
       var _ = submit(server, alarm(AlarmAction.ACTIVATE)).join();
     }
 
-    try (LocalServer server = start(64 << 20)) {
+    try (LocalServer server = start(false)) {
       var _ = submit(server, alarm(AlarmAction.DEACTIVATE)).join();
 
       await().until(() -> keys(server) == 0);
-      assertThat(server.store().view().revision()).isEqualTo(revision + 4);
+      assertThat(server.store().view().revision()).isEqualTo(revision + 3);
     }
   }
 
   @Test
   void putWithPartlyDeletedLeaseIsRefused() throws Exception {
-    try (LocalServer server = start(1 << 20)) {
+    try (LocalServer server = start(true)) {
       var _ = attach(server, 4 * PART_KEYS);
       var _ = submit(server, EXPIRE);
 
@@ -158,7 +166,7 @@ final class LargeLeaseTest {
 
   @Test
   void revocationOfPartlyDeletedLeaseIsRefusedAndItsExpiryContinues() throws Exception {
-    try (LocalServer server = start(1 << 20)) {
+    try (LocalServer server = start(true)) {
       long revision = attach(server, 4 * PART_KEYS);
       var _ = submit(server, EXPIRE);
 
@@ -170,14 +178,55 @@ final class LargeLeaseTest {
   }
 
   @Test
-  void revocationByClientUsesOneRevisionAlthoughAnExpiryWouldUseSeveral() throws Exception {
-    try (LocalServer server = start(1 << 20)) {
-      long revision = attach(server, 3 * PART_KEYS);
+  void revocationThatExceedsTheFreeMemoryIsRefusedInsteadOfSplit() throws Exception {
+    try (LocalServer server = start(true)) {
+      var _ = attach(server, 3 * PART_KEYS);
 
-      var _ = revoke(server).join();
+      assertThatThrownBy(revoke(server)::join).hasMessageContaining("request is too large");
 
-      assertThat(keys(server)).isZero();
-      assertThat(server.store().view().revision()).isEqualTo(revision + 1);
+      assertThat(keys(server)).isEqualTo(3 * PART_KEYS);
+    }
+  }
+
+  @Test
+  void deletionsOfOneTransactionArePricedTogether() throws Exception {
+    try (LocalServer server = start(true)) {
+      var _ = attach(server, 2 * PART_KEYS);
+      TxnRequest.Builder txn = TxnRequest.newBuilder();
+      for (int digit = 0; digit <= 9; digit++) {
+        ByteString prefix = ByteString.copyFromUtf8("k" + digit);
+        txn.addSuccessBuilder()
+            .getRequestDeleteRangeBuilder()
+            .setKey(prefix)
+            .setRangeEnd(KeyRange.endOf(prefix));
+      }
+
+      assertThatThrownBy(submit(server, new Command.Txn(txn.build()))::join)
+          .hasMessageContaining("request is too large");
+
+      assertThat(keys(server)).isEqualTo(2 * PART_KEYS);
+    }
+  }
+
+  @Test
+  void leasesThatExpireTogetherAreRevokedInCommitsThatFitInMemory() throws Exception {
+    try (LocalServer server = start(true)) {
+      for (long lease = 1; lease <= 4; lease++) {
+        var grant = LeaseGrantRequest.newBuilder().setID(lease).setTTL(3600).build();
+        var _ = submit(server, new Command.LeaseGrant(grant)).join();
+        for (int i = 0; i < PART_KEYS / 2; i++) {
+          var _ =
+              submit(
+                      server,
+                      new Command.Put(
+                          SmallStore.request(lease + "/" + i, "").setLease(lease).build()))
+                  .join();
+        }
+      }
+
+      assertThat(submit(server, new Command.ExpireLeases(500, Duration.ofHours(-2))).join())
+          .isEqualTo(2);
+      assertThat(keys(server)).isEqualTo(PART_KEYS);
     }
   }
 }

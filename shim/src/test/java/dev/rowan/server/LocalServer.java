@@ -3,6 +3,7 @@ package dev.rowan.server;
 import dev.rowan.backup.continuous.BackupConfig;
 import dev.rowan.backup.continuous.BackupErrors;
 import dev.rowan.backup.continuous.Backups;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
 import dev.rowan.quorum.QuorumConfig;
@@ -10,7 +11,6 @@ import dev.rowan.raft.RaftConfig;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Host;
-import dev.rowan.store.host.MemoryBudget;
 import io.grpc.Channel;
 import java.util.List;
 import java.util.Map;
@@ -61,7 +61,7 @@ public final class LocalServer implements AutoCloseable {
             quorum,
             () -> List.of("http://" + config.name() + ":2379"),
             () -> ended.accept(new IllegalStateException("it was removed")));
-    return new LocalServer(mode, config, Host.of(MemoryBudget.ofHeap(), ended), stopAsked);
+    return new LocalServer(mode, config, Host.of(MemoryPool.ofProcess(), ended), stopAsked);
   }
 
   /** Returns a copy of the quorum settings with different timeouts and limits. */

@@ -1,5 +1,6 @@
 package dev.rowan.server;
 
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.SharedLog;
@@ -12,7 +13,6 @@ import dev.rowan.store.StoreConfig;
 import dev.rowan.store.commit.InterceptedLog;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.model.FailoverConfig;
 import java.nio.file.Path;
 import java.util.List;
@@ -96,7 +96,7 @@ final class SupervisedServer implements AutoCloseable {
 
   private Running start(SimulatedDatabase.Log own) throws Exception {
     var mode = new DatabaseMode(config, List::of);
-    Host host = Host.of(MemoryBudget.ofHeap(), e -> failure = own.killed ? failure : e);
+    Host host = Host.of(MemoryPool.ofProcess(), e -> failure = own.killed ? failure : e);
     Store store =
         Store.load(recovers ? own : withoutRecovery(own), storeConfig, host, mode.cluster);
     LostWrites lostWrites = store.lostWrites();

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Replies;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
 import dev.rowan.dialects.CommitLog;
@@ -29,7 +30,6 @@ import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.model.PruningHold;
 import dev.rowan.store.request.Credentials;
 import dev.rowan.telemetry.metrics.Metrics;
@@ -87,8 +87,7 @@ final class StoreTest {
 
   private Store open() throws LogException {
     int number = stores.size();
-    return open(
-        Host.of(MemoryBudget.ofHeap().dividedBy(STORES), cause -> failures.put(number, cause)));
+    return open(Host.of(MemoryPool.ofProcess(), cause -> failures.put(number, cause)));
   }
 
   private static <R> CompletableFuture<R> call(Consumer<StreamObserver<R>> operation) {
@@ -199,7 +198,7 @@ final class StoreTest {
             new Host(
                 recording,
                 Clock.SYSTEM,
-                MemoryBudget.ofHeap(),
+                MemoryPool.ofProcess(),
                 new Metrics("test"),
                 () -> Runnable::run,
                 Assertions::fail));

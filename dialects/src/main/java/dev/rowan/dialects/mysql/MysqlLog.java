@@ -1,7 +1,6 @@
 package dev.rowan.dialects.mysql;
 
 import dev.rowan.dialects.Batch;
-import dev.rowan.dialects.DeletionCost;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
@@ -67,12 +66,6 @@ final class MysqlLog extends ServerLog {
   @Override
   protected ServerBulkLoad fill(Connection connection, Head base) throws SQLException {
     return new MysqlBulkLoad(connection, base, database);
-  }
-
-  /** The parameters of all packets are collected before the first one is sent. */
-  @Override
-  public DeletionCost deletionCost() {
-    return new DeletionCost(320, 1, 1);
   }
 
   @Override

@@ -2,7 +2,6 @@ package dev.rowan.dialects.postgres;
 
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.CommitLog.Changes;
-import dev.rowan.dialects.DeletionCost;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
@@ -60,12 +59,6 @@ final class PostgresLog extends ServerLog {
   @Override
   protected ServerBulkLoad fill(Connection connection, Head base) throws SQLException {
     return new PostgresBulkLoad(connection, base, database);
-  }
-
-  /** The driver encodes all keys in one array, which needs contiguous memory. */
-  @Override
-  public DeletionCost deletionCost() {
-    return new DeletionCost(230, 2.3, 1.5);
   }
 
   @Override

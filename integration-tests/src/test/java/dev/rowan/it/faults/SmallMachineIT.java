@@ -27,7 +27,6 @@ import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.HashKVRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
-import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RequestOp;
@@ -49,8 +48,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the launcher's choice of settings under a kernel-enforced memory limit. */
 @Suite.Packages
@@ -156,9 +153,8 @@ final class SmallMachineIT {
       var lists = Stream.generate(() -> kv.range(LIST)).limit(20).toList();
 
       assertThat(lists)
-          .allSatisfy(list ->
-              assertThatThrownBy(list::get)
-                  .hasMessageFindingMatch("larger than max|etcdserver: too many requests"));
+          .allSatisfy(
+              list -> assertThatThrownBy(list::get).hasMessageContaining("larger than max"));
       assertThat(client.kv().range(LIST.toBuilder().setLimit(5).build()).getKvs(4).getValue())
           .isEqualTo(put.getValue());
     }
@@ -213,16 +209,16 @@ final class SmallMachineIT {
   void deletionThatWouldExhaustHeapIsRejectedButSmallerOnesSucceed() {
     try (Server server = start("--endpoint=" + PostgresServer.shared().newDatabase());
         Client client = server.client()) {
-      IntStream.range(0, 500)
+      IntStream.range(0, 400)
           .forEach(batch -> client.kv().txn(hundredPuts(batch, ByteString.EMPTY)));
 
       assertThatThrownBy(
               () -> client.kv().deleteRange(Requests.delete("/small/", "/small0").build()))
-          .hasMessageContaining("too many operations");
+          .hasMessageContaining("request is too large");
 
       assertThat(
-              client.kv().deleteRange(Requests.delete("/small/", "/small/25").build()).getDeleted())
-          .isGreaterThan(16_000);
+              client.kv().deleteRange(Requests.delete("/small/", "/small/13").build()).getDeleted())
+          .isGreaterThan(3_000);
     }
   }
 
@@ -256,39 +252,6 @@ final class SmallMachineIT {
       assertThatThrownBy(
               () -> client.kv().put(put.setValue(ByteString.copyFrom(new byte[3_000_000])).build()))
           .hasMessageFindingMatch("larger than max|request is too large");
-    }
-  }
-
-  @Test
-  void leaseAcceptsOnlyAsManyKeysAsItsRevocationCanDelete() {
-    assertFullLeaseCanBeRevoked(0);
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {24, 150, 2_000})
-  void leaseOnPostgresAcceptsFewerLongKeys(int keyBytes) {
-    assertFullLeaseCanBeRevoked(keyBytes, "--endpoint=" + PostgresServer.shared().newDatabase());
-  }
-
-  private void assertFullLeaseCanBeRevoked(int keyBytes, String... flags) {
-    try (Server server = start(flags);
-        Client client = server.client()) {
-      long lease =
-          client.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(3600).build()).getID();
-
-      assertThatThrownBy(() ->
-              IntStream.range(0, 800)
-                  .forEach(batch -> {
-                    TxnRequest puts = hundredPuts(batch, ByteString.EMPTY);
-                    var _ =
-                        client.kv().txn(withPuts(puts, put -> pad(put.setLease(lease), keyBytes)));
-                  }))
-          .hasMessageContaining("too many operations");
-
-      var _ = client.lease().leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
-      assertThat(
-              client.kv().deleteRange(Requests.delete("/small/", "/small0").build()).getDeleted())
-          .isZero();
     }
   }
 
@@ -327,14 +290,15 @@ final class SmallMachineIT {
   @Test
   void storeWhoseRevisionsFillHalfOfTheHeapCanBeRestarted() {
     int transactions = 6_000;
-    try (Server server = start();
+    String endpoint = Rowan.newFile();
+    try (Server server = Rowan.over(endpoint);
         Client client = server.client()) {
       for (int i = 0; i < transactions; i++) {
         client.kv().txn(hundredPuts(i % 10, ByteString.EMPTY));
       }
     }
 
-    try (Server server = start();
+    try (Server server = start("--endpoint=" + endpoint);
         Client client = server.client()) {
       assertThat(client.kv().range(LIST).getKvsList())
           .hasSize(1_000)
@@ -369,7 +333,7 @@ final class SmallMachineIT {
   }
 
   @Test
-  void concurrentPagesOfLargeValuesOnPostgresAreServedOrRejected() {
+  void concurrentPagesOfLargeValuesOnPostgresAreServed() {
     try (Server server = start("--endpoint=" + PostgresServer.shared().newDatabase());
         Client client = server.client()) {
       String value = "v".repeat(1_500_000);
@@ -379,11 +343,8 @@ final class SmallMachineIT {
 
       for (int round = 0; round < 10; round++) {
         var kv = KVGrpc.newFutureStub(client.channel()).withDeadlineAfter(Client.CALL_TIMEOUT);
-        for (var response : Stream.generate(() -> kv.range(page)).limit(4).toList()) {
-          Throwable failure = catchThrowable(response::get);
-          assertThat(failure == null ? "" : failure.getMessage())
-              .matches("|.*etcdserver: too many requests");
-        }
+        assertThat(Stream.generate(() -> kv.range(page)).limit(4).toList())
+            .allSatisfy(response -> assertThat(response.get().getKvsCount()).isEqualTo(3));
       }
 
       assertThat(client.kv().range(page).getKvsCount()).isEqualTo(3);

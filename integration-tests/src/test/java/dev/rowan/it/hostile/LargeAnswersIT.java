@@ -90,7 +90,7 @@ class LargeAnswersIT {
 
   private static void jsonIsLimited(Server server) throws IOException, InterruptedException {
     try (HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
-      HttpResponse<String> tooMany = range(http, server, 35);
+      HttpResponse<String> tooMany = range(http, server, 15);
       assertThat(tooMany.statusCode()).isEqualTo(429);
       assertThat(tooMany.body()).contains("too large for JSON");
       // Together these responses exceed the memory limit, so the requests succeed only if the

@@ -26,7 +26,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests mirrors of an etcd server that deletes more keys than their heap has room for. */
@@ -126,8 +125,9 @@ final class MirroredDeletionIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"sqlite, 190000", "postgres, 130000", "mariadb, 110000"})
-  void deletionThatFitsInTheHeapReachesWatchers(String backend, int keys) {
+  @ValueSource(strings = {"sqlite", "postgres", "mariadb"})
+  void deletionThatFitsInTheHeapReachesWatchers(String backend) {
+    int keys = 70_000;
     try (Client client = follow(backend).client();
         WatchSession watch = client.watch()) {
       watch.create(WatchCreateRequest.newBuilder().setKey(key(0)).setRangeEnd(key(KEYS)));

@@ -2,6 +2,7 @@ package dev.rowan.api.http;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import dev.rowan.base.memory.MemoryPool;
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -13,7 +14,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.function.LongSupplier;
+import java.util.concurrent.Semaphore;
 
 /**
  * The JSON gateway (H-5, H-6). It translates an HTTP request into a call on a gRPC channel, so that
@@ -37,36 +38,39 @@ public final class Gateway {
    */
   private static final int JSON_FACTOR = 4;
 
+  /**
+   * The number of large bodies that are parsed at once, whose objects are larger than their text.
+   */
+  private static final int CONCURRENT_PARSES_MAX = 4;
+
   private final Channel channel;
   private final int messageBytesMax;
   private final Executor threads;
   private final Duration messageTimeMax;
-  private final BodyBudget bodyBudget = BodyBudget.ofHeap();
-  private final BodyBudget responseBudget;
+  private final MemoryPool memory;
+  private final Semaphore parses = new Semaphore(CONCURRENT_PARSES_MAX);
 
   /**
    * Creates a gateway to the services of a channel.
    *
    * @param channel may respond on any thread, even from within {@code start}
    * @param messageBytesMax the size of the largest message that gRPC accepts
-   * @param responseBytesMax supplies the current memory limit for all large responses
    * @param threads the executor that parses and prints large JSON messages
    */
-  public Gateway(
-      Channel channel, int messageBytesMax, LongSupplier responseBytesMax, Executor threads) {
-    this(channel, messageBytesMax, responseBytesMax, threads, HttpConnection.BODY_TIMEOUT);
+  public Gateway(Channel channel, int messageBytesMax, MemoryPool memory, Executor threads) {
+    this(channel, messageBytesMax, memory, threads, HttpConnection.BODY_TIMEOUT);
   }
 
   /** Creates a gateway with a custom time limit for receiving each message of a stream. */
   Gateway(
       Channel channel,
       int messageBytesMax,
-      LongSupplier responseBytesMax,
+      MemoryPool memory,
       Executor threads,
       Duration messageTimeMax) {
     this.channel = channel;
     this.messageBytesMax = messageBytesMax;
-    this.responseBudget = new BodyBudget(responseBytesMax);
+    this.memory = memory;
     this.threads = threads;
     this.messageTimeMax = messageTimeMax;
   }
@@ -76,17 +80,20 @@ public final class Gateway {
     var _ = GatewayMethods.BY_PATH;
   }
 
-  /** Returns the memory that large responses currently use. */
-  public long responseBytes() {
-    return responseBudget.reservedBytes();
+  MemoryPool memory() {
+    return memory;
   }
 
-  BodyBudget bodyBudget() {
-    return bodyBudget;
-  }
-
-  BodyBudget responseBudget() {
-    return responseBudget;
+  /** Parses a large body on another thread, once few enough others are being parsed. */
+  void parse(Runnable parsing) {
+    threads.execute(() -> {
+      parses.acquireUninterruptibly();
+      try {
+        parsing.run();
+      } finally {
+        parses.release();
+      }
+    });
   }
 
   boolean serves(String path) {

@@ -48,7 +48,7 @@ abstract sealed class GatewayExchange implements Exchange permits MessageExchang
     this.method = method;
     this.headers = headers;
     this.responder = responder;
-    objects = new JsonObjects(gateway.bodyBytesMax(), gateway.bodyBudget());
+    objects = new JsonObjects(gateway.bodyBytesMax(), gateway.memory());
     call = gateway.channel().newCall(method, CallOptions.DEFAULT);
     boolean lines = !method.getType().serverSendsOneMessage();
     replies = new GatewayReplies(call, lines, responder, gateway, this);
@@ -85,7 +85,7 @@ abstract sealed class GatewayExchange implements Exchange permits MessageExchang
     if (json.size() <= INLINE_BYTES_MAX) {
       sendIfWithinLimit(Json.parse(json, prototype()));
     } else {
-      gateway.threads().execute(() -> gateway.bodyBudget().read(() -> parseOffEventLoop(json)));
+      gateway.parse(() -> parseOffEventLoop(json));
     }
   }
 

@@ -125,8 +125,7 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
     }
     try {
       boolean large = message.getSerializedSize() > INLINE_BYTES_MAX;
-      received.add(
-          new Reply(message, large ? new JsonResponse(message, gateway.responseBudget()) : null));
+      received.add(new Reply(message, large ? new JsonResponse(message, gateway.memory()) : null));
     } catch (StatusRuntimeException noMemory) {
       fail(noMemory.getStatus());
       return;

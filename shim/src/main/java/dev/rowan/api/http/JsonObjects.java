@@ -1,6 +1,9 @@
 package dev.rowan.api.http;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.MemoryPool;
+import dev.rowan.base.memory.Reservation;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.netty.buffer.ByteBuf;
@@ -21,8 +24,7 @@ final class JsonObjects {
   private static final int VALUES_MAX = 100_000;
 
   private final int bytesMax;
-  private final BodyBudget budget;
-  private long reservedBytes;
+  private final Reservation memory;
   private byte[] buffer = new byte[START_BYTES];
   private int begin;
   private int end;
@@ -39,17 +41,17 @@ final class JsonObjects {
 
   /**
    * Creates a splitter that buffers at most {@code bytesMax} bytes at a time, reserving them from a
-   * budget.
+   * pool.
    */
-  JsonObjects(int bytesMax, BodyBudget budget) {
+  JsonObjects(int bytesMax, MemoryPool pool) {
     this.bytesMax = bytesMax;
-    this.budget = budget;
+    this.memory = pool.reservation(Account.BODIES);
   }
 
   /**
    * Appends a chunk of the body.
    *
-   * @throws StatusException if the buffered bytes would exceed the limit or the budget
+   * @throws StatusException if the buffered bytes would exceed the limit or the free memory
    */
   void add(ByteBuf piece) throws StatusException {
     int bytes = piece.readableBytes();
@@ -71,12 +73,11 @@ final class JsonObjects {
     int capacity =
         needed <= buffer.length ? buffer.length : Math.min(bytesMax, Math.max(needed, 2 * kept));
     int more = Math.max(0, capacity - buffer.length);
-    if (!budget.tryReserve(more)) {
+    if (!memory.tryResize(memory.bytes() + more)) {
       throw Status.RESOURCE_EXHAUSTED
           .withDescription("the server is buffering too many incomplete HTTP requests")
           .asException();
     }
-    reservedBytes += more;
     byte[] target = capacity == buffer.length ? buffer : new byte[capacity];
     System.arraycopy(buffer, begin, target, 0, kept);
     buffer = target;
@@ -167,10 +168,9 @@ final class JsonObjects {
     return depth > 0;
   }
 
-  /** Discards all buffered bytes and returns their memory to the budget. */
+  /** Discards all buffered bytes and returns their memory to the pool. */
   void clear() {
-    budget.release(reservedBytes);
-    reservedBytes = 0;
+    memory.close();
     buffer = new byte[0];
     begin = 0;
     end = 0;

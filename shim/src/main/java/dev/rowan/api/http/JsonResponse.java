@@ -3,6 +3,9 @@ package dev.rowan.api.http;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.MemoryPool;
+import dev.rowan.base.memory.Reservation;
 import io.grpc.StatusRuntimeException;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -10,42 +13,42 @@ import java.io.OutputStream;
 import java.io.OutputStreamWriter;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A large message that is being sent to an HTTP client. Memory for both the message and its JSON
- * form stays reserved in a budget until this object is released. Only one thread prints the
- * message, but any thread may release it.
+ * form stays reserved until this object is released. Only one thread prints the message, but any
+ * thread may release it.
  */
 final class JsonResponse {
-  /**
-   * The number of copies of the JSON text in memory: the chunks produced by the printer, and the
-   * buffer that is sent.
-   */
-  private static final int TEXT_COPIES = 2;
-
   private static final int CHUNK_BYTES = 64 * 1024;
 
   private final Message message;
-  private final BodyBudget budget;
-  private final AtomicLong reservedBytes = new AtomicLong();
+  private final MemoryPool pool;
+
+  /** The message and the chunks of its text. */
+  private final Reservation heap;
+
+  /** The copy of the text that is sent. */
+  private final Reservation network;
 
   /**
    * Reserves memory for a message that has yet to be printed, and for its shortest possible text.
    * While the message waits, the latter covers the overhead of its objects.
    *
-   * @throws StatusRuntimeException if the budget has too little memory left
+   * @throws StatusRuntimeException if the pool has too little memory left
    */
-  JsonResponse(Message message, BodyBudget budget) {
+  JsonResponse(Message message, MemoryPool pool) {
     this.message = message;
-    this.budget = budget;
-    reserve((1L + TEXT_COPIES) * message.getSerializedSize());
+    this.pool = pool;
+    this.heap = pool.reservation(Account.DOCUMENTS);
+    this.network = pool.reservation(Account.NETWORK);
+    reserve(message.getSerializedSize());
   }
 
   /**
    * Prints the message as JSON on one line.
    *
-   * @throws StatusRuntimeException if the budget has too little memory left
+   * @throws StatusRuntimeException if the pool has too little memory left
    */
   ByteString print() {
     ByteString.Output text = ByteString.newOutput(CHUNK_BYTES);
@@ -58,8 +61,7 @@ final class JsonResponse {
 
           @Override
           public void write(byte[] bytes, int offset, int length) {
-            long excess = (long) text.size() + length - message.getSerializedSize();
-            reserve((long) TEXT_COPIES * Math.clamp(excess, 0, length));
+            reserve(Math.max((long) text.size() + length, message.getSerializedSize()));
             text.write(bytes, offset, length);
           }
         };
@@ -75,17 +77,18 @@ final class JsonResponse {
     return text.toByteString();
   }
 
-  private void reserve(long bytes) {
-    if (budget.tryReserve(bytes)) {
-      reservedBytes.addAndGet(bytes);
-    } else if (reservedBytes.get() + bytes <= budget.bytesMax()) {
-      throw EtcdError.TOO_MANY_REQUESTS.exception();
-    } else {
-      throw EtcdError.JSON_TOO_LARGE.exception();
+  private synchronized void reserve(long textBytes) {
+    long heapBytes = message.getSerializedSize() + textBytes;
+    boolean fits =
+        heapBytes <= pool.max(Account.DOCUMENTS) && textBytes <= pool.max(Account.NETWORK) / 2;
+    if (!fits || !heap.tryResize(heapBytes) || !network.tryResize(textBytes)) {
+      release();
+      throw (fits ? EtcdError.TOO_MANY_REQUESTS : EtcdError.JSON_TOO_LARGE).exception();
     }
   }
 
-  void release() {
-    budget.release(reservedBytes.getAndSet(0));
+  synchronized void release() {
+    heap.close();
+    network.close();
   }
 }

@@ -1,7 +1,7 @@
 package dev.rowan.api.http;
 
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.net.grpc.EventLoops;
-import dev.rowan.support.Memory;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -66,8 +66,7 @@ public final class LoopbackConsole implements AutoCloseable {
   public static LoopbackConsole open(int port, Supplier<Channel> server) throws IOException {
     BrowserSession browser = new BrowserSession();
     Gateway gateway =
-        new Gateway(
-            new Reads(server), MESSAGE_BYTES_MAX, () -> Memory.HEAP_BYTES / 2, Runnable::run);
+        new Gateway(new Reads(server), MESSAGE_BYTES_MAX, MemoryPool.ofProcess(), Runnable::run);
     HttpOrigins access =
         new HttpOrigins(Set.of(), Set.of(HOST, "localhost"), Set.of(), () -> false);
     HttpPipeline pipeline = new HttpPipeline(Site.forBrowserSession(browser, gateway, access));

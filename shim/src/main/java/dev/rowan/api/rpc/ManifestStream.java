@@ -71,7 +71,7 @@ final class ManifestStream {
 
   private void scheduleStep() {
     try {
-      readers.runStreamPart(this::step, this::fail);
+      readers.runStreamPart(_ -> step(), this::fail);
     } catch (EtcdException rejection) {
       fail(rejection);
     }

@@ -26,6 +26,7 @@ import dev.rowan.quorum.RowCodec;
 import dev.rowan.store.history.HistoryImage;
 import dev.rowan.store.model.AlarmRows;
 import dev.rowan.store.model.LeaseRows;
+import dev.rowan.support.Memory;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -222,8 +223,7 @@ public final class ArchiveImage implements AutoCloseable {
 
   /** Passes the rows to a sink, skipping those that a compaction made unreadable. */
   public void rows(RowSink sink, Progress progress) throws IOException, LogException {
-    var superseded =
-        new Superseded(head.compactRevision(), Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+    var superseded = new Superseded(head.compactRevision(), Memory.HEAP_BYTES / HEAP_DIVISOR);
     long compacted = ready.getHead().getCompactRevision();
     if (head.compactRevision() > compacted) {
       allRows(row -> {

@@ -5,6 +5,7 @@ import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.backup.snapshot.RestoreTarget;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
@@ -12,7 +13,6 @@ import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.store.ImportSize;
 import dev.rowan.store.StoreConfig;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.model.Origin;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -76,11 +76,7 @@ public final class KineImport {
    *     rejected
    */
   public static ImportResult importAtStartup(
-      Endpoint kine,
-      Endpoint to,
-      StoreConfig config,
-      MemoryBudget memory,
-      Future<?> stopRequested) {
+      Endpoint kine, Endpoint to, StoreConfig config, MemoryPool memory, Future<?> stopRequested) {
     LOG.atInfo().addKeyValue("kine", kine).log("importing kine's data");
     String doing = "importing kine's data: ";
     try {
@@ -126,7 +122,7 @@ public final class KineImport {
    * import would be lost.
    */
   private static RestoreReport readIdle(
-      Endpoint from, Endpoint to, StoreConfig config, MemoryBudget memory, Future<?> stopRequested)
+      Endpoint from, Endpoint to, StoreConfig config, MemoryPool memory, Future<?> stopRequested)
       throws LogException, CommandException {
     long began = System.nanoTime();
     long first = revisionOf(from);

@@ -8,6 +8,7 @@ import dev.rowan.proto.rowanpb.BackupState;
 import dev.rowan.proto.rowanpb.CertificateStatus;
 import dev.rowan.proto.rowanpb.FollowState;
 import dev.rowan.proto.rowanpb.MemberStatus;
+import dev.rowan.proto.rowanpb.MemoryStatus;
 import dev.rowan.proto.rowanpb.Problem;
 import dev.rowan.proto.rowanpb.Resource;
 import dev.rowan.proto.rowanpb.ServerStatus;
@@ -66,6 +67,9 @@ final class StatusText {
                   .toList()));
     }
     row("Size", List.of(usage(status) + ", revision " + status.getRevision()));
+    if (status.hasMemory()) {
+      row("Memory", List.of(memory(status.getMemory())));
+    }
     row("Largest", columns(status.getLargestList().stream().map(StatusText::resource).toList()));
     row("Backup", List.of(backup(status)));
     row("History", List.of(history(status)));
@@ -110,6 +114,15 @@ final class StatusText {
                 size(quota),
                 Math.round(100.0 * status.getUsedBytes() / quota),
                 status.getQuota().getFair() ? "fair" : "alarm");
+  }
+
+  private static String memory(MemoryStatus memory) {
+    return "%s of %s for the key index (%s%%), room for %s"
+        .formatted(
+            size(memory.getIndexBytes()),
+            size(memory.getIndexMaxBytes()),
+            Math.round(100.0 * memory.getIndexBytes() / memory.getIndexMaxBytes()),
+            count(memory.getKeysLeft(), "more key"));
   }
 
   private static List<String> resource(Resource resource) {

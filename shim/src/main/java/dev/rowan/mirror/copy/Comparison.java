@@ -10,6 +10,7 @@ import dev.rowan.proto.etcdserverpb.HashKVResponse;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
 import dev.rowan.store.request.Credentials;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
@@ -80,19 +81,35 @@ public final class Comparison {
             .setLimit(PAGE_KEYS)
             .setSerializable(true);
     for (long keys = 0; ; ) {
-      var local = new CompletableFuture<RangeResponse>();
-      copy.store.range(page.build(), Credentials.SERVER, into(local));
-      RangeResponse remote = member.etcd.range(page.build());
-      if (!remote.getKvsList().equals(BlockingCalls.await(local).getKvsList())
-          || remote.getMore() != BlockingCalls.await(local).getMore()) {
+      RangeResponse local;
+      RangeResponse remote;
+      try {
+        var read = new CompletableFuture<RangeResponse>();
+        copy.store.range(page.build(), Credentials.SERVER, into(read));
+        local = BlockingCalls.await(read);
+        remote = member.etcd.range(page.build());
+      } catch (StatusRuntimeException e) {
+        if (e.getStatus().getCode() != Status.Code.RESOURCE_EXHAUSTED || page.getLimit() == 1) {
+          throw e;
+        }
+        page.setLimit(page.getLimit() / 2);
+        continue;
+      }
+      // Either page may be short, so only the keys that both have are compared now.
+      int common = Math.min(local.getKvsCount(), remote.getKvsCount());
+      if (local.getCount() != remote.getCount()
+          || !local
+              .getKvsList()
+              .subList(0, common)
+              .equals(remote.getKvsList().subList(0, common))) {
         throw new CommandException(
             "%s and Rowan have different keys at revision %s".formatted(member, revision));
       }
-      keys += remote.getKvsCount();
-      if (!remote.getMore()) {
+      keys += common;
+      if (common == remote.getCount()) {
         return keys;
       }
-      page.setKey(remote.getKvsList().getLast().getKey().concat(SourceClient.ALL));
+      page.setKey(remote.getKvs(common - 1).getKey().concat(SourceClient.ALL));
     }
   }
 

@@ -10,7 +10,6 @@ import dev.rowan.proto.mvccpb.Event;
 import dev.rowan.store.MirrorStore;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Deadline;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.support.Memory;
 import io.grpc.CallOptions;
 import io.grpc.ClientStreamTracer;
@@ -62,7 +61,7 @@ public final class SourceWatch
    * completely.
    */
   private static final int RESPONSE_BYTES_MAX =
-      (int) Math.max(32 << 20, MemoryBudget.ofHeap().responseBytes() / 2);
+      Math.clamp(Memory.HEAP_BYTES / 4, 32 << 20, 1 << 30);
 
   /**
    * The maximum size of the temporary file. If the file fills up, the watch delivers the buffered

@@ -1,6 +1,7 @@
 package dev.rowan.net.grpc;
 
 import dev.rowan.base.etcd.StartException;
+import dev.rowan.base.memory.MemoryPool;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.Server;
@@ -66,8 +67,8 @@ public final class ClientPort implements AutoCloseable {
   private final CallTracers tracers;
   private final ServedMethods methods = new ServedMethods();
   private final HeldConnections held = new HeldConnections();
-  private final ConnectionLimit connections = ConnectionLimit.ofProcess();
-  private final ConnectionMemory.Limit memory;
+  private final ConnectionLimit connections;
+  private final ConnectionCuts memory;
   private final List<Server> servers = new ArrayList<>();
   private final List<HttpListener> httpListeners = new ArrayList<>();
   private final List<ListenAddress> sockets = new ArrayList<>();
@@ -84,17 +85,14 @@ public final class ClientPort implements AutoCloseable {
    *
    * @param http the handlers for all requests other than gRPC
    */
-  public ClientPort(PortConfig config, EventLoops loops, CallTracers tracers, HttpHandlers http) {
-    this(config, loops, tracers, http, ConnectionMemory.Limit.ofProcess());
-  }
-
-  ClientPort(
+  public ClientPort(
       PortConfig config,
       EventLoops loops,
       CallTracers tracers,
       HttpHandlers http,
-      ConnectionMemory.Limit memory) {
-    this.memory = memory;
+      MemoryPool pool) {
+    this.memory = new ConnectionCuts(pool);
+    this.connections = ConnectionLimit.ofProcess(pool);
     this.config = config;
     this.loops = loops;
     this.tracers = tracers;

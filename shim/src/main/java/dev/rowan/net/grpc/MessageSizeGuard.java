@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * own size check uses a different text, which can't be overridden.
  *
  * <p>Also counts open streams and partially received messages towards the connection's memory
- * usage, and rejects large requests while partially received ones use too much memory. Runs on the
+ * usage, and rejects large requests while the connections have no memory left. Runs on the
  * connection's event loop.
  */
 final class MessageSizeGuard extends Http2FrameListenerDecorator {
@@ -31,18 +31,6 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
 
   /** Selects the length, which is in the last four of the five prefix bytes. */
   private static final long LENGTH_MASK = 0xffff_ffffL;
-
-  /**
-   * A deliberately high estimate of the memory that gRPC and this class use for a stream, excluding
-   * its messages.
-   */
-  private static final int STREAM_BYTES = 8 * 1024;
-
-  /**
-   * The number of bytes of a request that must be buffered before it can be rejected for lack of
-   * memory.
-   */
-  private static final int REJECTED_BYTES_MIN = 64 * 1024;
 
   private final Http2ConnectionHandler handler;
   private final Http2Connection connection;
@@ -71,13 +59,13 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
     @Override
     public void onStreamActive(Http2Stream stream) {
       stream.setProperty(messages, new Messages());
-      memory.add(STREAM_BYTES);
+      memory.callOpened();
     }
 
     @Override
     public void onStreamClosed(Http2Stream stream) {
       Messages ended = stream.getProperty(messages);
-      memory.add(-STREAM_BYTES);
+      memory.callClosed();
       memory.addIncomplete(-ended.bufferedBytes);
     }
   }
@@ -110,7 +98,7 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
       long waiting = bytesLeft > 0 ? length - bytesLeft : 0;
       memory.addIncomplete(waiting - bufferedBytes);
       bufferedBytes = waiting;
-      return waiting < REJECTED_BYTES_MIN || memory.admitsIncomplete(waiting)
+      return waiting < ConnectionMemory.LARGE_BYTES || memory.admitsIncomplete()
           ? null
           : EtcdError.TOO_MANY_REQUESTS.status();
     }

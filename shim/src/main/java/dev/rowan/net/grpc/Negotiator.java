@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
   private final ConnectionSetup setup;
-  private final ConnectionMemory.Limit memory;
+  private final ConnectionCuts memory;
   private final int messageBytesMax;
 
-  Negotiator(ConnectionSetup setup, ConnectionMemory.Limit memory, int messageBytesMax) {
+  Negotiator(ConnectionSetup setup, ConnectionCuts memory, int messageBytesMax) {
     this.setup = setup;
     this.memory = memory;
     this.messageBytesMax = messageBytesMax;
@@ -49,14 +49,13 @@ final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator 
   /** The gRPC side of a new connection. It stays inactive until the client's protocol is known. */
   static final class GrpcConnection {
     private final GrpcHttp2ConnectionHandler handler;
-    private final ConnectionMemory.Limit limit;
+    private final ConnectionCuts cuts;
     private final int messageBytesMax;
     private ProtocolNegotiationEvent event = InternalProtocolNegotiationEvent.getDefault();
 
-    GrpcConnection(
-        GrpcHttp2ConnectionHandler handler, ConnectionMemory.Limit limit, int messageBytesMax) {
+    GrpcConnection(GrpcHttp2ConnectionHandler handler, ConnectionCuts cuts, int messageBytesMax) {
       this.handler = handler;
-      this.limit = limit;
+      this.cuts = cuts;
       this.messageBytesMax = messageBytesMax;
     }
 
@@ -75,7 +74,7 @@ final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator 
      */
     void begin(
         ChannelHandlerContext ctx, @Nullable SSLSession session, @Nullable HttpConnections http) {
-      ConnectionMemory memory = limit.of(ctx.channel());
+      ConnectionMemory memory = cuts.track(ctx.channel());
       MessageSizeGuard.install(handler, messageBytesMax, memory);
       OutboundFlow.install(handler, memory);
       if (http != null) {

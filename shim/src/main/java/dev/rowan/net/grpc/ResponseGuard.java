@@ -1,6 +1,7 @@
 package dev.rowan.net.grpc;
 
 import com.google.protobuf.MessageLite;
+import dev.rowan.base.memory.Sized;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -29,6 +30,7 @@ final class ResponseGuard implements ServerInterceptor {
 
   private static final class Counting<Q, A> extends SimpleForwardingServerCall<Q, A> {
     private final ConnectionMemory memory;
+    private long unflushedBytes;
 
     Counting(ServerCall<Q, A> call, ConnectionMemory memory) {
       super(call);
@@ -40,11 +42,42 @@ final class ResponseGuard implements ServerInterceptor {
       if (memory.isCut()) {
         return;
       }
-      int bytes = message instanceof MessageLite known ? known.getSerializedSize() : 0;
+      int bytes =
+          switch (message) {
+            case MessageLite known -> known.getSerializedSize();
+            case Sized known -> known.size();
+            default -> 0;
+          };
       if (bytes >= ConnectionMemory.LARGE_BYTES) {
-        memory.countPendingResponse(bytes);
+        memory.addPending(bytes);
+        unflushedBytes += bytes;
       }
-      super.sendMessage(message);
+      // gRPC flushes the only response of a call when the call is closed.
+      boolean awaitsClose = false;
+      try {
+        super.sendMessage(message);
+        awaitsClose = getMethodDescriptor().getType().serverSendsOneMessage();
+      } finally {
+        if (!awaitsClose) {
+          flushed();
+        }
+      }
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      try {
+        super.close(status, trailers);
+      } finally {
+        flushed();
+      }
+    }
+
+    private void flushed() {
+      if (unflushedBytes > 0) {
+        memory.flushed(unflushedBytes);
+        unflushedBytes = 0;
+      }
     }
   }
 }

@@ -76,7 +76,8 @@ final class CommandForwarder implements Forwarding {
     this.identity = identity;
     this.carrier = carrier;
     this.requestTimeoutNanos = requestTimeout.toNanos();
-    commands = new ForwardedCommands(memberId, sequencer.isFair(), sequencer.clock());
+    commands =
+        new ForwardedCommands(memberId, sequencer.isFair(), sequencer.memory(), sequencer.clock());
   }
 
   /** Sets the leader's id, or 0 if no leader is known. */

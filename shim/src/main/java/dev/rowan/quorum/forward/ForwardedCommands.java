@@ -1,6 +1,7 @@
 package dev.rowan.quorum.forward;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.proto.rowanpb.Reply;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.request.QueuedCommand;
@@ -130,11 +131,11 @@ final class ForwardedCommands {
       List<QueuedCommand<?>> waiting,
       List<QueuedCommand<?>> sent) {}
 
-  ForwardedCommands(long memberId, boolean fair, Clock clock) {
+  ForwardedCommands(long memberId, boolean fair, MemoryPool memory, Clock clock) {
     this.clock = clock;
     leader = new Leader(0, clock.nanoTime());
     this.memberId = memberId;
-    waiting = new WaitingCommands(fair);
+    waiting = new WaitingCommands(fair, memory);
   }
 
   /** Sets the leader's id, or 0 if no leader is known. */

@@ -1,6 +1,6 @@
 package dev.rowan.quorum.forward;
 
-import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.store.request.FairQueue;
 import dev.rowan.store.request.QueuedCommand;
 import java.util.ArrayList;
@@ -29,8 +29,8 @@ final class WaitingCommands {
 
   private final FairQueue<QueuedCommand<?>> waiting;
 
-  WaitingCommands(boolean fair) {
-    waiting = new FairQueue<>(COMMANDS_MAX, MemoryBudget.QUEUE_BYTES, fair);
+  WaitingCommands(boolean fair, MemoryPool memory) {
+    waiting = new FairQueue<>(COMMANDS_MAX, memory, fair);
   }
 
   /**
@@ -62,7 +62,7 @@ final class WaitingCommands {
     long takenBytes = 0;
     long bytesMax = waiting.isContended() ? CONTENDED_CALL_BYTES_MAX : CALL_BYTES_MAX;
     for (QueuedCommand<?> next = waiting.peek(); next != null; next = waiting.peek()) {
-      int size = next.command().sizeBytes();
+      int size = next.sizeBytes();
       boolean full =
           taken.size() == CALL_COMMANDS_MAX || (!taken.isEmpty() && takenBytes + size > bytesMax);
       if (full) {

@@ -10,6 +10,7 @@ import dev.rowan.backup.transfer.EtcdRestore;
 import dev.rowan.backup.transfer.KineImport;
 import dev.rowan.backup.transfer.KineImport.ImportResult;
 import dev.rowan.base.etcd.StartException;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.Outages;
@@ -40,7 +41,6 @@ import dev.rowan.server.start.Survey.ArchiveContent;
 import dev.rowan.store.LostWrites;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Clock;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.model.Origin;
 import dev.rowan.store.request.Command;
 import dev.rowan.support.Throttle;
@@ -93,7 +93,7 @@ public final class Startup {
   private final CompletableFuture<Void> stopRequested;
   private final StartFlags flags;
   private final Surveyor surveyor;
-  private final MemoryBudget memory;
+  private final MemoryPool memory;
   private final Throttle archiveWarning = new Throttle(Duration.ofSeconds(10));
 
   /** The local record of the last served store, or null if this host has none. */
@@ -127,7 +127,7 @@ public final class Startup {
   public Startup(
       ServerConfig config,
       @Nullable QuorumConfig member,
-      MemoryBudget memory,
+      MemoryPool memory,
       StartPages pages,
       CompletableFuture<Void> stopRequested) {
     this.memory = memory;

@@ -125,6 +125,7 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
         .setUsedBytes(store.bytesInUse())
         .setQuotaBytes(Math.max(0, config.store().quota()))
         .setQuota(usage.getQuota())
+        .setMemory(store.memory(store.authenticator().readablePrefixes(caller)))
         .addAllLargest(usage.getResourcesList().stream().limit(LARGEST_RESOURCES).toList())
         .setHistoryBytes(usage.getHistoryBytes())
         .addAllCertificates(certificates.read());

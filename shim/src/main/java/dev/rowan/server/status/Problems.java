@@ -7,6 +7,7 @@ import dev.rowan.proto.rowanpb.BackupState;
 import dev.rowan.proto.rowanpb.CertificateStatus;
 import dev.rowan.proto.rowanpb.FollowState;
 import dev.rowan.proto.rowanpb.MemberStatus;
+import dev.rowan.proto.rowanpb.MemoryStatus;
 import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.proto.rowanpb.Problem;
 import dev.rowan.proto.rowanpb.QuotaOwner;
@@ -26,6 +27,7 @@ final class Problems {
   private static final double NEARLY_FULL = 0.8;
   private static final Duration FILLS_SOON = Duration.ofHours(1);
   private static final Duration LOST_WRITES_SHOWN = Duration.ofHours(1);
+  private static final Duration REFUSED_READ_SHOWN = Duration.ofMinutes(10);
   private static final Duration BACKUP_DELAY_MAX = Duration.ofMinutes(5);
   private static final Duration DRILL_AGE_MAX = Duration.ofHours(28);
   private static final Duration MIRROR_LAG_MAX = Duration.ofSeconds(5);
@@ -43,6 +45,9 @@ final class Problems {
 
   private static final long DISK_FREE_BYTES = 1L << 30;
 
+  private static final String FREE_MEMORY =
+      "Delete keys and run etcdctl compact, or give the server more memory.";
+
   private final ServerStatus status;
   private final List<Problem> found = new ArrayList<>();
 
@@ -58,6 +63,7 @@ final class Problems {
     problems.members();
     problems.disk();
     problems.space();
+    problems.memory();
     if (status.hasFollow()) {
       problems.mirror(status.getFollow());
     }
@@ -102,7 +108,11 @@ final class Problems {
 
   private void alarms() {
     for (String alarm : status.getAlarmsList()) {
-      if (alarm.equals(AlarmType.NOSPACE.name())) {
+      if (alarm.equals(AlarmType.NOSPACE.name()) && isMemoryFuller()) {
+        add(
+            "The NOSPACE alarm is active, so all puts are refused. The key index has filled its memory.",
+            FREE_MEMORY + " Then run etcdctl alarm disarm.");
+      } else if (alarm.equals(AlarmType.NOSPACE.name())) {
         add(
             "The NOSPACE alarm is active, so all puts are refused.",
             "Delete keys and run etcdctl compact, or raise --quota-backend-bytes. Then run etcdctl alarm disarm.");
@@ -157,7 +167,11 @@ final class Problems {
   private void space() {
     QuotaState quota = status.getQuota();
     String stop = "Stop the client that writes there, and delete what isn't needed.";
-    if (quota.getFull()) {
+    if (quota.getFull() && isMemoryFuller()) {
+      add(
+          "The key index has filled its memory, so the store accepts only lease renewals and cleanup.",
+          FREE_MEMORY);
+    } else if (quota.getFull()) {
       add(
           "The store is full, and accepts only lease renewals and cleanup.",
           "Delete keys, or raise --quota-backend-bytes.");
@@ -209,6 +223,40 @@ final class Problems {
               + ".",
           "Unless this is a planned load, stop the client that writes there.");
     }
+  }
+
+  private void memory() {
+    MemoryStatus memory = status.getMemory();
+    boolean reported =
+        isMemoryFuller()
+            && (status.getQuota().getFull()
+                || status.getAlarmsList().contains(AlarmType.NOSPACE.name()));
+    if (isNearlyFull(memory.getIndexBytes(), memory.getIndexMaxBytes()) && !reported) {
+      add(
+          "The key index uses %s of its %s of memory."
+              .formatted(size(memory.getIndexBytes()), size(memory.getIndexMaxBytes())),
+          FREE_MEMORY);
+    }
+    long sinceRefusal = status.getTimeMs() - memory.getRefusedReadMs();
+    if (memory.getRefusedReadMs() > 0 && sinceRefusal < REFUSED_READ_SHOWN.toMillis()) {
+      String prefix = memory.getRefusedReadPrefix().toStringUtf8();
+      add(
+          "A read%s was refused %s ago, because it needs %s of memory, and a response may use %s."
+              .formatted(
+                  prefix.isEmpty() ? "" : " of " + prefix,
+                  time(sinceRefusal),
+                  size(memory.getRefusedReadBytes()),
+                  size(memory.getResponseMaxBytes())),
+          "Have the client read in pages, or give the server more memory.");
+    }
+  }
+
+  /** Returns whether the index is over half full, and closer to its limit than the store's size. */
+  private boolean isMemoryFuller() {
+    MemoryStatus memory = status.getMemory();
+    double quotaShare =
+        status.getQuotaBytes() > 0 ? (double) status.getUsedBytes() / status.getQuotaBytes() : 0;
+    return memory.getIndexBytes() > Math.max(quotaShare, 0.5) * memory.getIndexMaxBytes();
   }
 
   private static boolean isNearlyFull(long bytes, long limitBytes) {

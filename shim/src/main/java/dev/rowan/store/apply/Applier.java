@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.DowngradeVersion;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.Identity;
+import dev.rowan.base.memory.HeapCost;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
@@ -33,7 +34,6 @@ import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.store.alarm.Alarms;
 import dev.rowan.store.alarm.DowngradeJob;
-import dev.rowan.store.apply.ChangeLimit.Keys;
 import dev.rowan.store.auth.AuthAdmin;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.lease.Lessor;
@@ -50,13 +50,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Applies commands to a pending batch, like etcd's apply layer. The result depends only on the
- * batch and the committed state. The same sequence of commands therefore produces the same batch on
- * every instance.
+ * Applies commands to a pending batch, like etcd's apply layer. Only one instance applies a
+ * command, and the others read its rows, so the result may depend on that instance's free memory.
  */
 public final class Applier {
+  private static final Logger log = LoggerFactory.getLogger(Applier.class);
+
   /** The bucket of the meta row that stores the latest term. */
   static final String TERM_BUCKET = "term";
 
@@ -78,7 +81,7 @@ public final class Applier {
   private final Identity identity;
   private final Renewals renewals;
   private final @Nullable FairQuota quota;
-  private final ChangeLimit changeLimit;
+  private final long expiryKeysMax;
   private final List<Consumer<Metrics>> metricUpdates = new ArrayList<>();
   private LeaseExpiries expiries = LeaseExpiries.NONE;
 
@@ -99,18 +102,19 @@ public final class Applier {
    * Creates an applier for one batch.
    *
    * @param quota null unless the quota policy is fair
+   * @param expiryKeysMax the number of keys that an expiry may delete in one database transaction
    */
   public Applier(
       PendingBatch pending,
       Identity identity,
       Renewals renewals,
       @Nullable FairQuota quota,
-      ChangeLimit changeLimit) {
-    this.changeLimit = changeLimit;
+      long expiryKeysMax) {
+    this.expiryKeysMax = expiryKeysMax;
     this.quota = quota;
     this.pending = pending;
     this.leases = pending.leases();
-    this.txns = new TxnApplier(pending, identity, quota, changeLimit);
+    this.txns = new TxnApplier(pending, identity, quota);
     this.mirror = new MirrorApplier(pending);
     this.meta = pending.metaState();
     this.access = new CommandAccess(pending.auth(), pending.leases());
@@ -130,6 +134,7 @@ public final class Applier {
   public <R> R apply(Command<R> command, Caller caller) throws LogException {
     mirror.checkOwner(command);
     checkAlarms(command);
+    checkMemory(command);
     access.check(command, caller);
     Object response =
         switch (command) {
@@ -214,7 +219,7 @@ public final class Applier {
 
   private LeaseRevokeResponse revoke(LeaseRevokeRequest request) {
     Lease lease = leases.require(request.getID());
-    pending.reserveDeletion(Keys.of(lease), /* revocation= */ true);
+    pending.reserveDeletion(lease.keys().size(), lease.keyBytes());
     revokeLease(lease);
     metricUpdates.add(Metrics::leaseRevoked);
     return LeaseRevokeResponse.newBuilder().setHeader(header()).build();
@@ -239,9 +244,14 @@ public final class Applier {
    * @return whether the lease was revoked
    */
   private boolean revokeExpired(Lease lease) {
-    Keys keys = Keys.of(lease);
-    int partKeys = (int) Math.min(EXPIRY_PART_KEYS_MAX, changeLimit.expiring(keys));
-    if (keys.count() <= partKeys || tryReserveAtomicExpiry(lease, keys)) {
+    int keys = lease.keys().size();
+    long fitting =
+        keys * pending.freeBytes() / Math.max(1, HeapCost.ofRevision(keys, lease.keyBytes(), 0));
+    int partKeys = Math.clamp(Math.min(fitting, expiryKeysMax), 1, EXPIRY_PART_KEYS_MAX);
+    // Only a lease that still has all its keys is worth a large transaction.
+    long keysMax = lease.ttlSeconds() == Lessor.EXPIRED_TTL_SECONDS ? partKeys : expiryKeysMax;
+    if (keys <= keysMax
+        && (pending.tryReserveDeletion(keys, lease.keyBytes()) || keys <= partKeys)) {
       revokeLease(lease);
       return true;
     }
@@ -249,13 +259,6 @@ public final class Applier {
     leases.set(lease.id(), Lessor.EXPIRED_TTL_SECONDS);
     store(lease.id(), Lessor.EXPIRED_TTL_SECONDS);
     return false;
-  }
-
-  /** Only a lease that still has all its keys is worth a large transaction. */
-  private boolean tryReserveAtomicExpiry(Lease lease, Keys keys) {
-    return lease.ttlSeconds() != Lessor.EXPIRED_TTL_SECONDS
-        && keys.count() <= changeLimit.expiryKeysMax()
-        && (keys.count() <= changeLimit.fitting(keys) || pending.tryReserveExpiry(keys));
   }
 
   private void deleteFirstKeys(Lease lease, int count) {
@@ -329,7 +332,11 @@ public final class Applier {
     }
     long before = pending.revision();
     List<Lease> revoked = new ArrayList<>();
-    for (Lease lease : withinChangeLimit(ended)) {
+    for (Lease lease : ended) {
+      // The next check for expired leases finds those that don't fit next to the first.
+      if (pending.revision() > before && !fitsBesideOthers(lease)) {
+        break;
+      }
       if (revokeExpired(lease)) {
         revoked.add(lease);
       }
@@ -339,19 +346,10 @@ public final class Applier {
     return revoked.size();
   }
 
-  /**
-   * Returns as many leases from the front of the list as can have their keys deleted in one commit,
-   * and at least one. The next check for expired leases finds the rest.
-   */
-  private List<Lease> withinChangeLimit(List<Lease> ended) {
-    Keys keys = Keys.NONE;
-    for (int i = 0; i < ended.size(); i++) {
-      keys = keys.plus(ended.get(i).keys().size(), ended.get(i).keyBytes());
-      if (i > 0 && keys.count() > changeLimit.expiring(keys)) {
-        return ended.subList(0, i);
-      }
-    }
-    return ended;
+  private boolean fitsBesideOthers(Lease lease) {
+    int keys = lease.keys().size();
+    return pending.changes().size() + (long) keys <= expiryKeysMax
+        && HeapCost.ofRevision(keys, lease.keyBytes(), 0) <= pending.freeBytes();
   }
 
   private MetaRow putMeta(MetaRow row) {
@@ -381,6 +379,27 @@ public final class Applier {
       throw EtcdError.CORRUPT.exception();
     }
     if (alarms.raised(AlarmType.NOSPACE) && consumesSpace(command)) {
+      throw EtcdError.NO_SPACE.exception();
+    }
+  }
+
+  /**
+   * Raises the NOSPACE alarm if a command would grow a full index. Unlike the quota, this is
+   * checked for each command in turn, because the queued ones could add more than the heap has
+   * left.
+   */
+  private void checkMemory(Command<?> command) {
+    if (quota == null && pending.isIndexFull() && consumesSpace(command)) {
+      var _ =
+          alarm(
+              AlarmRequest.newBuilder()
+                  .setAction(AlarmAction.ACTIVATE)
+                  .setMemberID(identity.memberId())
+                  .setAlarm(AlarmType.NOSPACE)
+                  .build());
+      log.error(
+          "the key index has filled its memory, so the store takes no more puts. Delete keys and "
+              + "compact, or give the server more memory. Then run etcdctl alarm disarm");
       throw EtcdError.NO_SPACE.exception();
     }
   }

@@ -145,9 +145,8 @@ final class Compares {
   }
 
   private List<ByteString> values(List<KeyEntry> entries) throws LogException {
-    long[] ids = entries.stream().mapToLong(KeyEntry::id).toArray();
-    List<ByteString> values = new ArrayList<>(ids.length);
-    for (@Nullable KeyValue kv : state.values(ids)) {
+    List<ByteString> values = new ArrayList<>(entries.size());
+    for (@Nullable KeyValue kv : state.values(RowRefs.latest(entries))) {
       if (kv == null) {
         // A row can be missing only in a stale view, because a live key's current row is never
         // pruned.

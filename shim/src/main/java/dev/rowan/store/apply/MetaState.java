@@ -6,6 +6,7 @@ import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.store.alarm.AlarmStore;
 import dev.rowan.store.alarm.DowngradeJob;
 import dev.rowan.store.auth.AuthStore;
+import dev.rowan.store.index.Measure;
 import dev.rowan.store.lease.Lessor;
 import dev.rowan.store.model.AlarmRows;
 import dev.rowan.store.model.LeaseRows;
@@ -54,7 +55,7 @@ public record MetaState(
     alarms.clear();
     downgrade.set(null);
     ownership.clear();
-    baseline.set(null);
+    baseline.clear();
     auth.reset(rows);
     rows.forEach(row -> load(row, Duration.ZERO));
   }
@@ -70,7 +71,8 @@ public record MetaState(
         downgrade.set(blob == null ? null : blob.toStringUtf8());
       }
       case MirrorRows.BUCKET -> applyFollow(row);
-      case Baseline.BUCKET -> baseline.set(row.blob());
+      case Baseline.BUCKET -> baseline.set(Measure.STORAGE, row.blob());
+      case Baseline.MEMORY_BUCKET -> baseline.set(Measure.MEMORY, row.blob());
       default -> auth.apply(row);
     }
   }

@@ -173,11 +173,16 @@ public final class MirrorApplier {
       if (!seen.add(kv.getKey())) {
         continue;
       }
-      long id = pending.view().rowAt(kv.getKey(), revision);
+      KeyEntry entry = pending.view().get(kv.getKey().toByteArray());
+      long id = entry == null ? 0 : entry.idAt(revision);
+      var refs = new RowRefs();
+      if (entry != null && id > 0) {
+        refs.add(entry, id);
+      }
       boolean same =
           event.getType() == EventType.DELETE
               ? id <= 0
-              : id > 0 && kv.equals(pending.values(new long[] {id})[0]);
+              : id > 0 && kv.equals(pending.values(refs)[0]);
       if (!same) {
         throw new Mismatch(revision, "has different changes in the mirror");
       }

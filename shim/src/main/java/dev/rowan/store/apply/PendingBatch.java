@@ -2,6 +2,11 @@ package dev.rowan.store.apply;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.HeapCost;
+import dev.rowan.base.memory.MemoryPool;
+import dev.rowan.base.memory.NoMemory;
+import dev.rowan.base.memory.Reservation;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
@@ -36,27 +41,40 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
   private final MetaState metaState;
   private final Lessor leases;
   private final AuthStore auth;
-  private final ResponseRows rows;
-  private final DeletionMemory deletions;
+  private final ValueCache values;
+  private final MemoryPool pool;
+  private final Reservation memory;
   private final Head head;
   private final List<Change> changes = new ArrayList<>();
   private final Map<MetaKey, MetaRow> meta = new LinkedHashMap<>();
   private final Set<Long> renewed = new LinkedHashSet<>();
   private long revision;
   private long compactRevision;
-  private long bytes;
+
+  /** The price of the changes so far. */
+  private long changeBytes;
+
+  /** The heap for the rows that have been read for responses. */
+  private long readBytes;
+
+  /** The part of {@link #heapBytes} that earlier commands use. */
+  private long earlierBytes;
+
+  /** The reader for the current command's response, or null if it hasn't needed one. */
+  private @Nullable ResponseRows rows;
+
   private int sub;
 
   private record MetaKey(String bucket, ByteString id) {}
 
-  PendingBatch(
-      KeyIndex index, MetaState metaState, ValueCache values, DeletionMemory deletions, Head head) {
+  PendingBatch(KeyIndex index, MetaState metaState, ValueCache values, Head head) {
     this.index = index;
     this.metaState = metaState;
     this.leases = metaState.leases();
     this.auth = metaState.auth();
-    this.rows = new ResponseRows(values, () -> {});
-    this.deletions = deletions;
+    this.values = values;
+    this.pool = values.memory();
+    this.memory = pool.reservation(Account.BATCHES);
     this.head = head;
     this.revision = head.revision();
     this.compactRevision = head.compactRevision();
@@ -94,9 +112,9 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
     return changes;
   }
 
-  /** Returns the approximate size of the rows that have been written, read and deleted so far. */
-  public long bytes() {
-    return bytes + rows.bytes() + deletions.bytes();
+  /** Returns the heap for the rows that have been written, read and deleted so far. */
+  public long heapBytes() {
+    return changeBytes + readBytes;
   }
 
   public boolean isEmpty() {
@@ -109,6 +127,8 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
   /** Starts recording the changes of the next command. */
   void begin() {
     sub = 0;
+    rows = null;
+    earlierBytes = heapBytes();
   }
 
   /** Returns whether the current command has changed a key. */
@@ -130,6 +150,7 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
       revision++;
       sub = 0;
     }
+    earlierBytes = heapBytes();
     return revision;
   }
 
@@ -171,14 +192,56 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
     add(new Change(id, kv, created ? 0 : previousId));
   }
 
-  /** Reserves the memory for a client's deletion, as {@link DeletionMemory#reserve} describes. */
-  void reserveDeletion(ChangeLimit.Keys keys, boolean revocation) {
-    deletions.reserve(keys, revocation, rows.bytes());
+  /** Returns whether the index and the leases have reached their limit. */
+  boolean isIndexFull() {
+    return StoreState.indexBytes(view(), leases.size()) >= pool.indexBytesMax();
   }
 
-  /** Reserves the memory for revoking an expired lease, and returns whether it was free. */
-  boolean tryReserveExpiry(ChangeLimit.Keys keys) {
-    return deletions.tryReserveExpiry(keys);
+  /**
+   * Reserves the memory for deleting keys.
+   *
+   * @throws NoMemory if it isn't free. The batch must then be rolled back
+   */
+  void reserveDeletion(long keys, long keyBytes) {
+    if (!tryReserveDeletion(keys, keyBytes)) {
+      long bytes = HeapCost.ofRevision(keys, keyBytes, 0);
+      long bytesMax = pool.max(Account.BATCHES) - (heapBytes() - earlierBytes);
+      throw bytes > bytesMax ? NoMemory.forDeletion(keys, bytes, bytesMax) : NoMemory.forNow(bytes);
+    }
+  }
+
+  boolean tryReserveDeletion(long keys, long keyBytes) {
+    return tryReserve(HeapCost.ofRevision(keys, keyBytes, 0));
+  }
+
+  /** Returns the most that the batch could still reserve now. */
+  long freeBytes() {
+    return memory.bytes() + pool.free(Account.BATCHES) - heapBytes();
+  }
+
+  /**
+   * A command always gets the account's minimum, so that a small one never fails because of the
+   * others in its batch. The size of a batch limits their sum.
+   */
+  private boolean tryReserve(long bytes) {
+    long total = heapBytes() + bytes;
+    return total - earlierBytes <= pool.min(Account.BATCHES) || memory.tryResize(total);
+  }
+
+  private ResponseRows rows() {
+    if (rows == null) {
+      long earlierReads = readBytes;
+      rows = ResponseRows.ofWrites(values, bytes -> reserveReads(earlierReads + bytes));
+    }
+    return rows;
+  }
+
+  private void reserveReads(long total) {
+    long more = total - readBytes;
+    if (more > 0 && (more > pool.free(Account.NETWORK) || !tryReserve(more))) {
+      throw NoMemory.forNow(total);
+    }
+    readBytes = total;
   }
 
   void delete(KeyEntry before, ByteString keyBytes) {
@@ -200,7 +263,7 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
 
   private void add(Change change) {
     changes.add(change);
-    bytes += change.bytes();
+    changeBytes += HeapCost.ofRevision(1, change.key().size(), change.value().size());
   }
 
   void compact(long to) {
@@ -226,23 +289,21 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
   }
 
   /**
-   * Returns the rows with the given ids, including pending rows. Values that aren't cached are read
-   * from the log.
+   * Returns the rows, including pending rows. Values that aren't cached are read from the log.
    *
    * @throws LogException.Conflict if a row is missing, which happens only if another instance has
    *     compacted the store
-   * @throws ResponseRows.NoMemory if the rows don't fit into memory. The batch must then be rolled
-   *     back
+   * @throws NoMemory if the rows don't fit into memory. The batch must then be rolled back
    */
   @Override
-  public @Nullable KeyValue[] values(long[] ids) throws LogException {
-    @Nullable KeyValue[] found = new KeyValue[ids.length];
-    for (int i = 0; i < ids.length; i++) {
-      if (RowId.revision(ids[i]) > head.revision()) {
-        found[i] = pendingRow(ids[i]);
+  public @Nullable KeyValue[] values(RowRefs refs) throws LogException {
+    @Nullable KeyValue[] found = new KeyValue[refs.count()];
+    for (int i = 0; i < found.length; i++) {
+      if (RowId.revision(refs.id(i)) > head.revision()) {
+        found[i] = pendingRow(refs.id(i));
       }
     }
-    rows.read(ids, found);
+    rows().read(refs, found);
     for (@Nullable KeyValue kv : found) {
       if (kv == null) {
         throw new LogException.Conflict(
@@ -253,13 +314,13 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
   }
 
   @Override
-  public void reserve(int rowCount) {
-    rows.reserve(rowCount);
+  public long bytesLeft() {
+    return rows().bytesLeft();
   }
 
   @Override
   public ByteString value(KeyEntry entry) throws LogException {
-    return Objects.requireNonNull(values(new long[] {entry.id()})[0]).getValue();
+    return Objects.requireNonNull(values(RowRefs.latest(List.of(entry)))[0]).getValue();
   }
 
   /**
@@ -286,6 +347,8 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
    * @param timeMillis the timestamp, as defined by {@link Batch}
    */
   public Batch batch(long token, long timeMillis) {
+    // Puts can't be refused here, but their queue and the size of a batch have limited them.
+    memory.resize(heapBytes());
     LeaseRows.renewals(position(), renewed).forEach(this::addMeta);
     return new Batch(
         token,
@@ -298,10 +361,9 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
         timeMillis);
   }
 
-  /** Releases the memory that was reserved for reads and deletions. */
+  /** Releases the batch's memory. */
   @Override
   public void close() {
-    rows.close();
-    deletions.close();
+    memory.close();
   }
 }

@@ -38,14 +38,11 @@ public interface ReadView {
 
   KeyIndexView view();
 
-  /**
-   * Returns the rows with the given ids, with null for each row that has been pruned. May query the
-   * database.
-   */
-  @Nullable KeyValue[] values(long[] ids) throws LogException;
+  /** Returns the rows, with null for each row that has been pruned. May query the database. */
+  @Nullable KeyValue[] values(RowRefs refs) throws LogException;
 
-  /** See {@link ResponseRows#reserve}. */
-  void reserve(int rowCount);
+  /** See {@link ResponseRows#bytesLeft}. */
+  long bytesLeft();
 
   /** A published view, together with a reader for the values of its rows. */
   record Published(KeyIndexView view, ResponseRows rows) implements ReadView {
@@ -66,13 +63,13 @@ public interface ReadView {
     }
 
     @Override
-    public @Nullable KeyValue[] values(long[] ids) throws LogException {
-      return rows.read(ids);
+    public @Nullable KeyValue[] values(RowRefs refs) throws LogException {
+      return rows.read(refs);
     }
 
     @Override
-    public void reserve(int rowCount) {
-      rows.reserve(rowCount);
+    public long bytesLeft() {
+      return rows.bytesLeft();
     }
   }
 }

@@ -11,10 +11,8 @@ import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndexView;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,19 +24,28 @@ import org.jspecify.annotations.Nullable;
  * takes the count from the subtree counts of the index. Only those 500 values are fetched.
  */
 public final class Selection {
-  private static final long[] NO_IDS = {};
-
   private final RangeRequest request;
   private final RangePlan plan;
-  private final long[] ids;
-  private final List<KeyValue> fromIndex;
+  private final RowRefs refs;
+
+  /** The keys that are sent without reading their rows. */
+  private final List<KeyEntry> fromIndex;
+
   private final long count;
 
+  /**
+   * The memory for a range's rows.
+   *
+   * @param shortens whether a page that needs more ends early, instead of being refused. Only a
+   *     page with a limit and in key order can, and it keeps at least one row
+   */
+  public record Room(long bytes, boolean shortens) {}
+
   private Selection(
-      RangeRequest request, RangePlan plan, long[] ids, List<KeyValue> fromIndex, long count) {
+      RangeRequest request, RangePlan plan, RowRefs refs, List<KeyEntry> fromIndex, long count) {
     this.request = request;
     this.plan = plan;
-    this.ids = ids;
+    this.refs = refs;
     this.fromIndex = fromIndex;
     this.count = count;
   }
@@ -48,7 +55,6 @@ public final class Selection {
    *
    * @param currentRevision the latest revision that the reader may see
    * @param compactRevision the oldest revision that may be read
-   * @param reserve reserves memory for a number of rows, and throws if there isn't enough
    * @throws dev.rowan.base.etcd.EtcdException if the request's revision is compacted or in the
    *     future
    */
@@ -57,7 +63,7 @@ public final class Selection {
       KeyIndexView view,
       long currentRevision,
       long compactRevision,
-      IntConsumer reserve) {
+      Room room) {
     long revision = request.getRevision() > 0 ? request.getRevision() : currentRevision;
     if (revision > currentRevision) {
       throw EtcdError.FUTURE_REVISION.exception();
@@ -69,13 +75,13 @@ public final class Selection {
     KeyRange range = KeyRange.of(request.getKey(), request.getRangeEnd());
     boolean newest = revision == currentRevision;
     if (range.empty()) {
-      return new Selection(request, plan, NO_IDS, List.of(), 0);
+      return new Selection(request, plan, new RowRefs(), List.of(), 0);
     }
     if (request.getCountOnly()) {
       long count = count(range, view, newest ? -1 : revision);
-      return new Selection(request, plan, NO_IDS, List.of(), count);
+      return new Selection(request, plan, new RowRefs(), List.of(), count);
     }
-    Collector rows = new Collector(request, plan, newest, reserve);
+    Collector rows = new Collector(request, plan, newest, room);
     if (range.single()) {
       KeyEntry entry = view.get(range.from());
       long id = entry == null ? 0 : entry.idAt(revision);
@@ -88,8 +94,7 @@ public final class Selection {
       view.forEachAt(range.from(), range.to(), revision, rows::visit);
     }
     long count = rows.truncated ? count(range, view, newest ? -1 : revision) : rows.n;
-    long[] ids = Arrays.copyOf(rows.ids, rows.kept());
-    return new Selection(request, plan, ids, rows.fromIndex, count);
+    return new Selection(request, plan, rows.refs, rows.fromIndex, count);
   }
 
   private static long count(KeyRange range, KeyIndexView view, long revision) {
@@ -98,77 +103,68 @@ public final class Selection {
         : view.count(range.from(), range.to(), revision);
   }
 
-  /** Collects rows in key order until the limit is reached. */
+  /**
+   * Collects rows in key order until the limit is reached. Beyond its room, it only adds up their
+   * sizes, for the error that {@link ResponseRows} then throws.
+   */
   private static final class Collector {
-    /** Memory is reserved in steps of this many rows, because all readers share its counter. */
-    private static final int RESERVED_ROWS = 128;
-
-    private final IntConsumer reserve;
     private final RangeRequest request;
     private final long max;
+    private final long bytesMax;
+    private final boolean shortens;
     private final boolean servedFromIndex;
-    private final List<KeyValue> fromIndex = new ArrayList<>();
-    private long[] ids = new long[16];
+    private final List<KeyEntry> fromIndex = new ArrayList<>();
+    private final RowRefs refs = new RowRefs();
     private int n;
     private boolean truncated;
 
-    Collector(RangeRequest request, RangePlan plan, boolean newest, IntConsumer reserve) {
-      this.reserve = reserve;
+    Collector(RangeRequest request, RangePlan plan, boolean newest, Room room) {
       this.request = request;
       this.max = plan.rowsMax();
+      this.bytesMax = room.bytes;
+      this.shortens =
+          room.shortens && plan.keyOrder() && request.getLimit() > 0 && !plan.filtered();
       this.servedFromIndex = newest && plan.indexOnly();
     }
 
     boolean visit(KeyEntry entry, long id) {
-      if (n == max) {
+      long bytes = servedFromIndex ? RowRefs.bareBytes(entry) : RowRefs.heapBytes(entry, id);
+      boolean fits = refs.heapBytes() + bytes <= bytesMax;
+      if (n == max || (shortens && !fits && n > 0)) {
         truncated = true;
         return false;
       }
-      if (servedFromIndex) {
-        if (passes(request, entry.modRevision(), entry.createRevision())) {
-          fromIndex.add(withoutValue(entry));
-          collected(fromIndex.size());
+      if (!servedFromIndex && (fits || n == 0)) {
+        refs.add(entry, id);
+      } else if (!servedFromIndex || passes(request, entry.modRevision(), entry.createRevision())) {
+        refs.addBytes(bytes);
+        if (servedFromIndex && (fits || n == 0)) {
+          fromIndex.add(entry);
         }
-      } else {
-        if (n == ids.length) {
-          ids = Arrays.copyOf(ids, 2 * n);
-        }
-        ids[n] = id;
-        collected(n + 1);
       }
       n++;
       return true;
     }
-
-    private void collected(int rows) {
-      if (rows % RESERVED_ROWS == 0) {
-        reserve.accept(RESERVED_ROWS);
-      }
-    }
-
-    int kept() {
-      return servedFromIndex ? 0 : n;
-    }
-
-    private static KeyValue withoutValue(KeyEntry entry) {
-      return KeyValue.newBuilder()
-          .setKey(UnsafeByteOperations.unsafeWrap(entry.key()))
-          .setCreateRevision(entry.createRevision())
-          .setModRevision(entry.modRevision())
-          .setVersion(entry.version())
-          .build();
-    }
   }
 
-  /** Returns the ids of the rows whose values {@link #buildResponse} needs, in key order. */
-  public long[] ids() {
-    return ids;
+  private static KeyValue withoutValue(KeyEntry entry) {
+    return KeyValue.newBuilder()
+        .setKey(UnsafeByteOperations.unsafeWrap(entry.key()))
+        .setCreateRevision(entry.createRevision())
+        .setModRevision(entry.modRevision())
+        .setVersion(entry.version())
+        .build();
+  }
+
+  /** Returns the rows whose values {@link #buildResponse} needs, in key order. */
+  public RowRefs refs() {
+    return refs;
   }
 
   /**
    * Builds the response, without a header.
    *
-   * @param values the row for each of the {@link #ids}
+   * @param values the row for each of the {@link #refs}
    * @throws dev.rowan.base.etcd.EtcdException if a row is missing because it was compacted after
    *     the selection
    */
@@ -177,15 +173,15 @@ public final class Selection {
     if (request.getCountOnly()) {
       return response;
     }
-    List<KeyValue> rows = fromIndex;
-    if (values.length > 0) {
-      rows = new ArrayList<>(values.length);
-      for (@Nullable KeyValue kv : values) {
-        if (kv == null) {
-          throw EtcdError.COMPACTED.exception();
-        }
-        rows.add(kv);
+    List<KeyValue> rows = new ArrayList<>(fromIndex.size() + values.length);
+    for (KeyEntry entry : fromIndex) {
+      rows.add(withoutValue(entry));
+    }
+    for (@Nullable KeyValue kv : values) {
+      if (kv == null) {
+        throw EtcdError.COMPACTED.exception();
       }
+      rows.add(kv);
     }
     rows = sorted(kept(rows));
     long limit = request.getLimit();
@@ -241,7 +237,7 @@ public final class Selection {
   }
 
   private List<KeyValue> keysOf(List<KeyValue> rows) {
-    if (ids.length == 0) {
+    if (refs.count() == 0) {
       return rows; // These rows came from the index and have no values.
     }
     List<KeyValue> keys = new ArrayList<>(rows.size());

@@ -2,8 +2,8 @@ package dev.rowan.store.apply;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.base.memory.Account;
 import dev.rowan.dialects.CommitLog;
-import dev.rowan.dialects.DeletionCost;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
@@ -84,10 +84,9 @@ public final class StoreState {
     IndexLoader.Loaded loaded = IndexLoader.load(log, null, loader, host);
     attach(loaded.index().view(), meta.leases());
     meta.commit();
-    // A replay buffer's rows are usually off-heap, but meta rows on the heap can fill it too.
-    long replayBytes = log.local() ? 0 : host.memory().replayBytes();
-    values.responses().shareWithIndex(() -> loaded.index().view().heapBytesInUse() + replayBytes);
-    return new StoreState(loaded.index(), values, loader, loaded.head());
+    var state = new StoreState(loaded.index(), values, loader, loaded.head());
+    state.chargeIndex();
+    return state;
   }
 
   /** Attaches the live keys to their leases. */
@@ -143,14 +142,9 @@ public final class StoreState {
     return backupNotes;
   }
 
-  /**
-   * Starts a batch on top of the published state.
-   *
-   * @param freeBytes the heap that its deletions may use
-   */
-  public PendingBatch newBatch(DeletionCost cost, long freeBytes) {
-    var deletions = new DeletionMemory(cost, values.responses(), freeBytes);
-    return new PendingBatch(index, meta, values, deletions, head);
+  /** Starts a batch on top of the published state. */
+  public PendingBatch newBatch() {
+    return new PendingBatch(index, meta, values, head);
   }
 
   /** Undoes the changes of a pending batch. */
@@ -181,12 +175,28 @@ public final class StoreState {
   private void publish(Head newest) {
     head = newest;
     index.publish(newest.revision(), newest.compactRevision(), newest.position());
+    chargeIndex();
+  }
+
+  private void chargeIndex() {
+    long bytes = index.view().heapBytesInUse() + (long) leases() * Lessor.HEAP_BYTES;
+    values.memory().set(Account.INDEX, bytes);
+  }
+
+  /** Returns the size that counts towards the index's limit. May be called from any thread. */
+  public long indexBytes() {
+    return indexBytes(index.view(), leases());
+  }
+
+  static long indexBytes(KeyIndexView view, int leases) {
+    return view.bytes().heap() + (long) leases * Lessor.HEAP_BYTES;
   }
 
   /** Replaces the index with another index that was loaded separately. */
   public void replaceWith(KeyIndex loaded, Head newest) {
     index.replaceBy(loaded);
     head = newest;
+    chargeIndex();
     reloads.incrementAndGet();
     listener.reloaded(index.view());
   }

@@ -3,10 +3,10 @@ package dev.rowan.store.apply;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.base.etcd.EtcdError;
-import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RowId;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.DeleteRangeResponse;
 import dev.rowan.proto.etcdserverpb.PutRequest;
@@ -19,7 +19,6 @@ import dev.rowan.proto.etcdserverpb.ResponseOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.proto.mvccpb.KeyValue;
-import dev.rowan.store.apply.ChangeLimit.Keys;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.lease.Lessor.Lease;
@@ -27,7 +26,6 @@ import dev.rowan.store.quota.FairQuota;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,11 +36,8 @@ public final class TxnApplier {
   private final PendingBatch pending;
   private final Identity identity;
   private final @Nullable FairQuota quota;
-  private final ChangeLimit changeLimit;
 
-  TxnApplier(
-      PendingBatch pending, Identity identity, @Nullable FairQuota quota, ChangeLimit changeLimit) {
-    this.changeLimit = changeLimit;
+  TxnApplier(PendingBatch pending, Identity identity, @Nullable FairQuota quota) {
     this.quota = quota;
     this.pending = pending;
     this.identity = identity;
@@ -77,8 +72,12 @@ public final class TxnApplier {
       throws LogException {
     Selection selection =
         Selection.of(
-            request, state.view(), state.revision(), state.compactRevision(), state::reserve);
-    return selection.buildResponse(state.values(selection.ids()));
+            request,
+            state.view(),
+            state.revision(),
+            state.compactRevision(),
+            new Selection.Room(state.bytesLeft(), false));
+    return selection.buildResponse(state.values(selection.refs()));
   }
 
   private static ResponseHeader revision(long revision) {
@@ -96,7 +95,7 @@ public final class TxnApplier {
 
   DeleteRangeResponse deleteRange(DeleteRangeRequest request) throws LogException {
     pending.begin();
-    checkChangeCount(withDeletion(Keys.NONE, request));
+    checkChangeCount(deletedKeys(request));
     DeleteRangeResponse.Builder response = apply(request);
     return response.setHeader(identity.header(pending.end())).build();
   }
@@ -118,15 +117,9 @@ public final class TxnApplier {
     }
   }
 
-  private void checkChangeCount(Keys changes) {
-    // The alarm policy keeps no memory in reserve, so only DeletionMemory considers the free heap.
-    long changesMax = quota == null ? changeLimit.max(changes) : changeLimit.fitting(changes);
-    if (changes.count() > changesMax) {
-      String remedy =
-          "the server has enough free memory to change %s keys in one revision. Delete the keys in parts, or attach fewer to a lease"
-              .formatted(changesMax);
-      EtcdException refusal = EtcdError.TOO_MANY_OPS.exception();
-      throw quota == null ? refusal : refusal.with(remedy, false);
+  private static void checkChangeCount(long changes) {
+    if (changes > RowId.SUB_MAX) {
+      throw EtcdError.TOO_MANY_OPS.exception();
     }
   }
 
@@ -138,7 +131,7 @@ public final class TxnApplier {
     private final List<PutRequest> puts = new ArrayList<>();
 
     /** An upper bound on the changes of the operations that have passed {@link #check}. */
-    private Keys changes = Keys.NONE;
+    private long changes;
 
     private int nextBranch;
 
@@ -159,9 +152,9 @@ public final class TxnApplier {
             checkLease(op.getRequestPut());
             checkKeyExistsIfIgnored(op.getRequestPut());
             puts.add(op.getRequestPut());
-            changes = changes.plus(1, op.getRequestPut().getKey().size());
+            changes++;
           }
-          case REQUEST_DELETE_RANGE -> changes = withDeletion(changes, op.getRequestDeleteRange());
+          case REQUEST_DELETE_RANGE -> changes += deletedKeys(op.getRequestDeleteRange());
           case REQUEST_TXN -> check(op.getRequestTxn());
           case REQUEST_NOT_SET -> throw EtcdError.KEY_NOT_FOUND.exception();
         }
@@ -231,13 +224,13 @@ public final class TxnApplier {
     }
 
     @Override
-    public @Nullable KeyValue[] values(long[] ids) throws LogException {
-      return pending.values(ids);
+    public @Nullable KeyValue[] values(RowRefs refs) throws LogException {
+      return pending.values(refs);
     }
 
     @Override
-    public void reserve(int rowCount) {
-      pending.reserve(rowCount);
+    public long bytesLeft() {
+      return pending.bytesLeft();
     }
   }
 
@@ -246,10 +239,9 @@ public final class TxnApplier {
       return;
     }
     Lease lease = pending.leases().require(request.getLease());
-    // An expiry deletes all of the lease's keys in one revision and can't be rejected, so
-    // enforce the limit on changes per revision now.
+    // A revocation deletes all of the lease's keys in one revision.
     if (!lease.keys().contains(request.getKey())) {
-      checkChangeCount(Keys.of(lease).plus(1, request.getKey().size()));
+      checkChangeCount(lease.keys().size() + 1L);
     }
   }
 
@@ -260,23 +252,9 @@ public final class TxnApplier {
     }
   }
 
-  /** Adds the keys that a deletion would change. */
-  private Keys withDeletion(Keys changes, DeleteRangeRequest request) {
+  private long deletedKeys(DeleteRangeRequest request) {
     KeyRange range = KeyRange.of(request.getKey(), request.getRangeEnd());
-    if (range.empty()) {
-      return changes;
-    }
-    LongSummaryStatistics lengths = new LongSummaryStatistics();
-    pending
-        .view()
-        .forEachLive(
-            range.from(),
-            range.to(),
-            (entry, _) -> {
-              lengths.accept(entry.key().length);
-              return true;
-            });
-    return changes.plus(lengths.getCount(), lengths.getSum());
+    return range.empty() ? 0 : pending.view().count(range.from(), range.to());
   }
 
   private PutResponse.Builder apply(PutRequest request) throws LogException {
@@ -307,7 +285,7 @@ public final class TxnApplier {
       addRows(entries, response);
     }
     long keyBytes = entries.stream().mapToLong(entry -> entry.key().length).sum();
-    pending.reserveDeletion(new Keys(entries.size(), keyBytes), /* revocation= */ false);
+    pending.reserveDeletion(entries.size(), keyBytes);
     for (KeyEntry entry : entries) {
       pending.delete(entry, UnsafeByteOperations.unsafeWrap(entry.key()));
     }
@@ -316,14 +294,13 @@ public final class TxnApplier {
 
   private void addRows(List<KeyEntry> entries, DeleteRangeResponse.Builder response)
       throws LogException {
-    long[] ids = entries.stream().mapToLong(KeyEntry::id).toArray();
-    for (@Nullable KeyValue kv : pending.values(ids)) {
+    for (@Nullable KeyValue kv : pending.values(RowRefs.latest(entries))) {
       response.addPrevKvs(requirePresent(kv));
     }
   }
 
   private KeyValue rowOf(KeyEntry entry) throws LogException {
-    return requirePresent(pending.values(new long[] {entry.id()})[0]);
+    return requirePresent(pending.values(RowRefs.latest(List.of(entry)))[0]);
   }
 
   private static KeyValue requirePresent(@Nullable KeyValue kv) {

@@ -2,16 +2,16 @@ package dev.rowan.store.apply;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import dev.rowan.dialects.BareRow;
-import dev.rowan.dialects.CommitLog;
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.HeapCost;
+import dev.rowan.base.memory.MemoryPool;
+import dev.rowan.base.memory.PoolSize;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.store.host.Clock;
-import dev.rowan.store.host.MemoryBudget;
-import dev.rowan.store.host.ResponseMemory;
-import dev.rowan.support.Memory;
+import dev.rowan.store.index.KeyEntry;
 import dev.rowan.telemetry.metrics.Registrar;
 import java.util.Arrays;
 import java.util.List;
@@ -33,15 +33,6 @@ public final class ValueCache {
   private static final int ENTRY_BYTES = 192;
 
   /**
-   * The size of a G1 region, as set in jvm.options. G1 allocates whole regions for any array larger
-   * than half a region. The small profile uses a collector without regions.
-   */
-  private static final int REGION_BYTES = 1 << 20;
-
-  /** Recent rows get 1/RECENT_SHARE of the cache's memory. */
-  private static final int RECENT_SHARE = 4;
-
-  /**
    * The maximum size of the latest-row cache when the log is a local file. A small cache is enough,
    * because reading a row from the kernel's page cache takes only a few microseconds. A large cache
    * would be costly, because the garbage collector needs as much free heap as the cache itself
@@ -55,80 +46,51 @@ public final class ValueCache {
    */
   private static final int COPIED_BYTES_MAX = 512 << 10;
 
-  private static final long PIECE_BYTES_MAX = 16L << 20;
-
-  /**
-   * The heap that a value needs while it is fetched from a database server, as a multiple of its
-   * size. PostgreSQL's driver may receive it as hexadecimal text, which it then decodes.
-   */
-  private static final int DRIVER_COPIES = 3;
-
   private final RevisionLog log;
   private final Cache<Long, KeyValue> newest;
   private final RecentValues recent;
-  private final ResponseMemory responses;
+  private final MemoryPool memory;
 
-  public ValueCache(RevisionLog log, MemoryBudget memory, Clock clock) {
-    this(log, memory.cacheBytes(), memory, clock);
-  }
-
-  /** Creates a cache for a command-line tool, whose responses may use the whole memory budget. */
+  /** Creates a cache for a command-line tool, whose responses may use the whole heap. */
   public ValueCache(RevisionLog log, long cacheBytes) {
-    this(log, cacheBytes, MemoryBudget.ofHeap(), Clock.SYSTEM);
+    this(log, new MemoryPool(PoolSize.ofProcess(0).withCacheBytes(cacheBytes)), Clock.SYSTEM);
   }
 
-  private ValueCache(RevisionLog log, long cacheBytes, MemoryBudget memory, Clock clock) {
+  public ValueCache(RevisionLog log, MemoryPool memory, Clock clock) {
     this.log = log;
-    long recentBytes = cacheBytes / RECENT_SHARE;
-    this.recent = new RecentValues(recentBytes, clock::nanoTime);
+    this.memory = memory;
+    this.recent = new RecentValues(memory.size().ringBytes(), clock::nanoTime);
+    memory.set(Account.RECENT_VALUES, memory.size().ringBytes());
     this.newest =
         Caffeine.newBuilder()
-            .maximumWeight(
-                Math.min(cacheBytes - recentBytes, log.local() ? LOCAL_BYTES_MAX : Long.MAX_VALUE))
+            .maximumWeight(0)
             .weigher((Long id, KeyValue kv) -> weight(kv))
             // Eviction runs on the calling thread, because it takes only microseconds and a
             // separate thread would cost more.
             .executor(Runnable::run)
             .recordStats()
             .build();
-    this.responses = new ResponseMemory(memory, newest.policy().eviction().orElseThrow());
+    long bytesMax = log.local() ? LOCAL_BYTES_MAX : Long.MAX_VALUE;
+    var eviction = newest.policy().eviction().orElseThrow();
+    memory.limitCache(bytes -> eviction.setMaximum(Math.min(bytes, bytesMax)));
   }
 
   private static int weight(KeyValue kv) {
-    int value = kv.getValue().size();
-    if (value > REGION_BYTES / 2 && !Memory.isSmallProfile()) {
-      value = Math.ceilDiv(value + ENTRY_BYTES, REGION_BYTES) * REGION_BYTES;
-    }
-    return ENTRY_BYTES + kv.getKey().size() + value;
+    return (int) heapBytes(KeyEntry.rowBytes(kv.getKey().size(), kv.getValue().size()));
   }
 
-  public ResponseMemory responses() {
-    return responses;
+  /** Returns the heap for a row that has this size in the database. */
+  static long heapBytes(int rowBytes) {
+    return ENTRY_BYTES - KeyEntry.ROW_BYTES + HeapCost.ofArray(rowBytes);
+  }
+
+  public MemoryPool memory() {
+    return memory;
   }
 
   /** Returns whether the log is a local file. */
   boolean isLocal() {
     return log.local();
-  }
-
-  /**
-   * Returns the number of bytes that a reader fetches at a time. All large reads together fetch at
-   * most an eighth of the response memory limit, because bytes count towards that limit only after
-   * they have been fetched. If memory is scarce, that includes the driver's copies.
-   */
-  public long pieceBytes() {
-    int copies = !log.local() && responses.isScarce() ? DRIVER_COPIES : 1;
-    return Math.min(
-        PIECE_BYTES_MAX, responses.bytesMax() / 8 / (CommitLog.READERS_MAX - 1) / copies);
-  }
-
-  /** Asks a database server how much heap is needed to fetch the given rows from it. */
-  long fetchBytes(long[] ids) throws LogException {
-    long bytes = 0;
-    for (@Nullable BareRow row : log.bareRows(ids)) {
-      bytes += row == null ? 0 : row.valueBytes();
-    }
-    return DRIVER_COPIES * bytes;
   }
 
   /** Returns the heap memory used by the given rows, in bytes. */
@@ -277,8 +239,11 @@ public final class ValueCache {
    * Returns the size of the cached rows in bytes. A row that is in both caches is counted twice.
    */
   public long bytes() {
-    long bytes = newest.policy().eviction().orElseThrow().weightedSize().orElse(0);
-    return bytes + recent.bytes();
+    return bytesOnHeap() + recent.bytes();
+  }
+
+  public long bytesOnHeap() {
+    return newest.policy().eviction().orElseThrow().weightedSize().orElse(0);
   }
 
   void register(Registrar register) {

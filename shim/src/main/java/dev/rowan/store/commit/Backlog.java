@@ -2,6 +2,7 @@ package dev.rowan.store.commit;
 
 import com.google.common.base.Stopwatch;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.store.request.FairQueue;
 import dev.rowan.store.request.QueuedWork;
 import java.time.Duration;
@@ -73,8 +74,8 @@ final class Backlog {
   private long delayNanos;
   private int undelayedBatchesLeft;
 
-  Backlog(long bytesMax, boolean fair) {
-    queue = new FairQueue<>(COMMANDS_MAX, bytesMax, fair);
+  Backlog(MemoryPool memory, boolean fair) {
+    queue = new FairQueue<>(COMMANDS_MAX, memory, fair);
   }
 
   private <R> R locked(Function<FairQueue<QueuedWork>, R> action) {

@@ -4,6 +4,8 @@ import com.google.common.base.Stopwatch;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
+import dev.rowan.base.memory.HeapCost;
+import dev.rowan.base.memory.NoMemory;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
@@ -11,15 +13,12 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.store.apply.Applier;
-import dev.rowan.store.apply.ChangeLimit;
 import dev.rowan.store.apply.MirrorApplier;
 import dev.rowan.store.apply.PendingBatch;
-import dev.rowan.store.apply.ResponseRows;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.failover.Failover;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.model.LeaseExpiries;
 import dev.rowan.store.quota.FairQuota;
 import dev.rowan.store.request.Command;
@@ -67,7 +66,6 @@ final class BatchCommit {
   private final LeaseGrace grace;
   private final Identity identity;
   private final Metrics metrics;
-  private final MemoryBudget memory;
   private final Clock hostClock;
   private final CommitClock clock;
   private final OutageLog outage;
@@ -109,7 +107,6 @@ final class BatchCommit {
     this.grace = grace;
     this.identity = identity;
     this.metrics = host.metrics();
-    this.memory = host.memory();
     this.hostClock = host.clock();
     this.clock = new CommitClock(hostClock::millis, hostClock::nanoTime);
     this.outage = new OutageLog("writes", hostClock::nanoTime);
@@ -278,12 +275,11 @@ final class BatchCommit {
       throws LogException, InterruptedException {
     grace.extendLeases();
     grace.enterTerm(identity.term());
-    try (PendingBatch pending = state.newBatch(revisionLog.deletionCost(), freeBytes())) {
+    try (PendingBatch pending = state.newBatch()) {
       if (backoff.needsProbe() && tryEmptyAppend(pending, batch.subList(0, 0))) {
         return;
       }
-      var limit = new ChangeLimit(memory, state.index().view().bytes().heap(), backoff.keysMax());
-      Applier applier = new Applier(pending, identity, renewals(), quota, limit);
+      Applier applier = new Applier(pending, identity, renewals(), quota, backoff.keysMax());
       List<Runnable> responses = apply(one ? batch.subList(0, 1) : batch, applier, pending);
       if (responses == null) {
         return;
@@ -307,11 +303,6 @@ final class BatchCommit {
     }
   }
 
-  private long freeBytes() {
-    long replayBytes = failover == null ? 0 : failover.replayBytes();
-    return memory.bytesUntilExhausted(state.index().view().heapBytesInUse() + replayBytes);
-  }
-
   private Applier.Renewals renewals() {
     if (failover != null && failover.renewsByNotice()) {
       return Applier.Renewals.NOTICE;
@@ -332,14 +323,14 @@ final class BatchCommit {
     // Without this limit, queued expiries could add up to a size that has already failed.
     long changesMax = backoff.keysMax() / 2;
     for (QueuedCommand<?> queued : batch) {
-      if (pending.bytes() > BATCH_BYTES_MAX
+      if (pending.heapBytes() > HeapCost.ofRevision(0, 0, BATCH_BYTES_MAX)
           || pending.changes().size() >= changesMax
           || pending.compactRevision() > state.head().compactRevision()) {
         break;
       }
       try {
         responses.add(applyOne(queued, applier));
-      } catch (ResponseRows.NoMemory e) {
+      } catch (NoMemory e) {
         log.atWarn()
             .addKeyValue("error", e.getStatus().getDescription())
             .log("refused a write that needs too much memory");

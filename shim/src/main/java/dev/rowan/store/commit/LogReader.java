@@ -1,5 +1,8 @@
 package dev.rowan.store.commit;
 
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.HeapCost;
+import dev.rowan.base.memory.Reservation;
 import dev.rowan.dialects.ChangesPage;
 import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
@@ -13,7 +16,6 @@ import dev.rowan.store.apply.Change;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.failover.Failover;
 import dev.rowan.store.host.Host;
-import dev.rowan.store.host.ResponseMemory;
 import dev.rowan.store.index.IndexLoader;
 import dev.rowan.store.index.KeyEntry;
 import java.time.Duration;
@@ -238,13 +240,10 @@ final class LogReader {
   /** Applies a page. The value cache makes room for it, because one revision can be very large. */
   private void apply(CommitLog.Changes read) {
     long keyBytes = read.rows().stream().mapToLong(row -> row.key().size()).sum();
-    long bytes = revisionLog.deletionCost().heapBytes(read.rows().size(), keyBytes);
-    ResponseMemory memory = state.values().responses();
-    var _ = memory.add(bytes);
-    try {
+    long valueBytes = read.rows().stream().mapToLong(row -> row.value().size()).sum();
+    try (Reservation memory = host.memory().reservation(Account.BATCHES)) {
+      memory.resize(HeapCost.ofRevision(read.rows().size(), keyBytes, valueBytes));
       publish(read);
-    } finally {
-      var _ = memory.add(-bytes);
     }
   }
 

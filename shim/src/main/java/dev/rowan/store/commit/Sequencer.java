@@ -5,6 +5,7 @@ import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.base.etcd.Replies;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
@@ -148,10 +149,10 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     this.readOutageLog = new OutageLog("reads", host.clock()::nanoTime);
     this.requestTimeoutNanos = requestTimeout.toNanos();
     this.fair = quota != null;
-    this.backlog = new Backlog(host.memory().queueBytes(), fair);
+    this.backlog = new Backlog(host.memory(), fair);
     this.local =
         new QueuedCommand.Sender.Local(
-            new PostponedCommands(host.memory().queueBytes(), requestTimeout, host.clock()),
+            new PostponedCommands(host.memory(), requestTimeout, host.clock()),
             quota == null ? _ -> {} : quota::noteRefusal);
     this.thread = host.named("rowan-sequencer", this::run);
     this.progress =
@@ -192,6 +193,11 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   @Override
   public Clock clock() {
     return host.clock();
+  }
+
+  @Override
+  public MemoryPool memory() {
+    return host.memory();
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.rowan.store.failover;
 
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
@@ -116,17 +117,21 @@ public final class Failover {
    * Records which database server currently stores the log. Must be called before the log is
    * loaded, and blocks.
    *
-   * @param bufferBytes the memory budget for batches that may have to be replayed
+   * @param memory the pool for batches that may have to be replayed
    */
   public Failover(
-      RewindableLog log, FailoverConfig config, Peers peers, long bufferBytes, boolean keepsHistory)
+      RewindableLog log,
+      FailoverConfig config,
+      Peers peers,
+      MemoryPool memory,
+      boolean keepsHistory)
       throws LogException {
     this.log = log;
     this.config = config;
     this.peers = peers;
     lastResponseNanos = config.clock().nanoTime();
     this.keepsHistory = keepsHistory;
-    buffer = isShared() && config.replays() ? new ReplayBuffer(bufferBytes, config.gapMax()) : null;
+    buffer = isShared() && config.replays() ? new ReplayBuffer(memory, config.gapMax()) : null;
     Inspected state = log.inspect();
     rows = FailoverRows.of(state.rows());
     primary = state.primary();
@@ -240,11 +245,6 @@ public final class Failover {
     if (buffer != null) {
       buffer.add(BatchRange.of(before, batch), lastResponseNanos, config.clock().millis());
     }
-  }
-
-  /** Returns the size of the buffered batches, which a replay copies to the heap. */
-  public long replayBytes() {
-    return buffer == null ? 0 : buffer.bytes();
   }
 
   /** Records batches that other instances appended. Called before they are published. */

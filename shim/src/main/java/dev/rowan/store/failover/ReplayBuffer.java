@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
@@ -36,6 +38,7 @@ final class ReplayBuffer {
   private static final int HEADER_BYTES = 4 * Long.BYTES + 2 * Integer.BYTES;
 
   private final ByteRing ring;
+  private final MemoryPool memory;
   private final long bytesMax;
   private final long ageMaxNanos;
   private final Deque<Stored> entries = new ArrayDeque<>();
@@ -60,8 +63,10 @@ final class ReplayBuffer {
   private record Stored(
       BatchRange span, long start, long end, long bytes, long nanos, long millis) {}
 
-  ReplayBuffer(long bytesMax, Duration ageMax) {
-    this.ring = new ByteRing(bytesMax, ageMax);
+  ReplayBuffer(MemoryPool memory, Duration ageMax) {
+    this.memory = memory;
+    this.ring = new ByteRing(memory.size().ringBytes(), ageMax);
+    memory.set(Account.REPLAY_ROWS, memory.size().ringBytes());
     this.bytesMax = ring.capacity();
     this.ageMaxNanos = ageMax.toNanos();
   }
@@ -81,6 +86,7 @@ final class ReplayBuffer {
     if (size > bytesMax) {
       entries.clear();
       bytes = 0;
+      memory.set(Account.REPLAY, 0);
       return;
     }
     long start = ring.end();
@@ -88,12 +94,20 @@ final class ReplayBuffer {
     var rest = new BatchRange(span.from(), span.heads(), List.of(), span.meta());
     entries.addLast(new Stored(rest, start, ring.end(), size, nanos, millis));
     bytes += size;
+    long heapBytesMax = memory.max(Account.REPLAY);
     while (!entries.isEmpty()
         && (bytes > bytesMax
+            || heapBytes() > heapBytesMax
             || nanos - entries.getFirst().nanos > ageMaxNanos
             || entries.getFirst().start < ring.start())) {
       bytes -= entries.removeFirst().bytes;
     }
+    memory.set(Account.REPLAY, heapBytes());
+  }
+
+  /** Returns the size of the heads and meta rows, which aren't in the ring. */
+  private long heapBytes() {
+    return entries.isEmpty() ? 0 : bytes - (entries.getLast().end - entries.getFirst().start);
   }
 
   private void write(LogRow row, long nanos) {
@@ -179,6 +193,7 @@ final class ReplayBuffer {
   void clear() {
     entries.clear();
     bytes = 0;
+    memory.set(Account.REPLAY, 0);
     pagedFrom = null;
     paged.clear();
   }

@@ -8,6 +8,7 @@ import dev.rowan.base.kubernetes.KubernetesObject;
 import dev.rowan.base.kubernetes.Manifests;
 import dev.rowan.base.kubernetes.Omission;
 import dev.rowan.base.kubernetes.RelatedNames;
+import dev.rowan.base.memory.Reservation;
 import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
@@ -26,7 +27,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +65,7 @@ public final class HistoryManifests {
   private final RequestedKeys wanted;
   private final HistoryManifestsRequest request;
   private final Predicate<ByteString> readable;
-  private final Semaphore memory;
+  private final Reservation memory;
   private final Manifests manifests;
 
   /** Whether the request selects only objects that don't exist now. */
@@ -83,7 +83,6 @@ public final class HistoryManifests {
   private final List<Dependent> dependents = new ArrayList<>();
 
   private @Nullable Step next = this::first;
-  private int reservedKib;
 
   /** The memory used by {@link #dependents} and {@link #related}, in bytes. */
   private long trackedBytes;
@@ -100,13 +99,13 @@ public final class HistoryManifests {
    * Creates a collector for one request.
    *
    * @param readable tests whether the caller may read a key outside the request's range
-   * @param memory the memory budget shared by all collectors, in KiB
+   * @param memory an empty reservation for the objects
    */
   HistoryManifests(
       HistoryStore store,
       HistoryManifestsRequest request,
       Predicate<ByteString> readable,
-      Semaphore memory) {
+      Reservation memory) {
     this.store = store;
     this.request = request;
     this.wanted = HistoryStore.wanted(request.getKey(), request.getRangeEnd(), request.getFilter());
@@ -131,8 +130,7 @@ public final class HistoryManifests {
 
   /** Releases the reserved memory. The documents must not be read afterwards. */
   public void close() {
-    memory.release(reservedKib);
-    reservedKib = 0;
+    memory.close();
   }
 
   private Step first() throws LogException {
@@ -362,14 +360,11 @@ public final class HistoryManifests {
               + (bytesMax >> 20)
               + " MiB: request fewer by specifying a prefix, a namespace or both");
     }
-    int moreKib = (int) ((allBytes + textBytes) >> 10) - reservedKib;
-    if (moreKib > 0 && !memory.tryAcquire(moreKib)) {
+    if (!memory.tryResize(allBytes + textBytes)) {
       throw HistoryRejection.tooLarge(
           "there is currently not enough memory for more manifests: try again later, or "
               + "request fewer objects");
     }
-    memory.release(Math.max(0, -moreKib));
-    reservedKib += moreKib;
   }
 
   private int readObjects(List<HistoryPage.Found> page, Consumer<KubernetesObject> target)

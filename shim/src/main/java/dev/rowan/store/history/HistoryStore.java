@@ -3,6 +3,8 @@ package dev.rowan.store.history;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
@@ -22,7 +24,6 @@ import dev.rowan.proto.rowanpb.KeyFilter;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.host.Clock;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.IndexLoader;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
@@ -33,7 +34,6 @@ import dev.rowan.store.model.StoreView;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -80,8 +80,7 @@ public final class HistoryStore {
   private final ChangeReader changes;
   private final RowFormatter forms;
   private final DecodeLock decoding = new DecodeLock();
-  private final long manifestBytesMax;
-  private final Semaphore manifestMemory;
+  private final MemoryPool memory;
 
   /**
    * Opens the history of a store.
@@ -94,7 +93,7 @@ public final class HistoryStore {
       KeyIndex index,
       ValueCache values,
       @Nullable HistoryConfig config,
-      MemoryBudget memory,
+      MemoryPool memory,
       Clock clock) {
     this(log, index, values, config, memory, clock, null);
   }
@@ -104,11 +103,10 @@ public final class HistoryStore {
       KeyIndex index,
       ValueCache values,
       @Nullable HistoryConfig config,
-      MemoryBudget memory,
+      MemoryPool memory,
       Clock clock,
       @Nullable RevisionLog reloadFrom) {
-    this.manifestBytesMax = memory.manifestBytes();
-    this.manifestMemory = new Semaphore(Math.toIntExact(manifestBytesMax >> 10));
+    this.memory = memory;
     this.index = index;
     this.reloadFrom = reloadFrom;
     this.rows = new HistoryRows(log, values);
@@ -128,7 +126,7 @@ public final class HistoryStore {
             IndexLoader.load(log),
             new ValueCache(log, CACHE_BYTES),
             null,
-            MemoryBudget.ofHeap(),
+            MemoryPool.ofProcess(),
             Clock.SYSTEM,
             log);
     MetaRow row = MetaRows.read(log).find(MirrorRows.BUCKET, MirrorRows.GAPS);
@@ -172,7 +170,7 @@ public final class HistoryStore {
   }
 
   long manifestBytesMax() {
-    return manifestBytesMax;
+    return memory.max(Account.DOCUMENTS);
   }
 
   DecodeLock decoding() {
@@ -399,7 +397,7 @@ public final class HistoryStore {
    */
   public HistoryManifests manifests(
       HistoryManifestsRequest request, Predicate<ByteString> readable) {
-    return new HistoryManifests(this, request, readable, manifestMemory);
+    return new HistoryManifests(this, request, readable, memory.reservation(Account.DOCUMENTS));
   }
 
   /**

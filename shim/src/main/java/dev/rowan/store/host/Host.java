@@ -1,6 +1,7 @@
 package dev.rowan.store.host;
 
 import dev.rowan.base.etcd.Version;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
@@ -19,13 +20,13 @@ import java.util.function.Supplier;
 public record Host(
     ThreadFactory threads,
     Clock clock,
-    MemoryBudget memory,
+    MemoryPool memory,
     Metrics metrics,
     Supplier<Executor> loop,
     Consumer<Throwable> failed) {
 
   /** Returns a host that has no event loops and has its own private metrics. */
-  public static Host of(MemoryBudget memory, Consumer<Throwable> failed) {
+  public static Host of(MemoryPool memory, Consumer<Throwable> failed) {
     return new Host(
         Thread::new,
         Clock.SYSTEM,

@@ -177,7 +177,7 @@ public final class Threads {
    * timeout.
    */
   public Readers readsOn(Executor pool, Duration timeout) {
-    Readers reads = new Readers(pool, host.clock(), timeout);
+    Readers reads = new Readers(pool, host.memory().responses(), host.clock(), timeout);
     deadlines.add(reads::rejectLate);
     return reads;
   }

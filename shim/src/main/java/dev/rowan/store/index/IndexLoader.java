@@ -1,5 +1,7 @@
 package dev.rowan.store.index;
 
+import static dev.rowan.support.Memory.HEAP_BYTES;
+
 import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
@@ -32,7 +34,6 @@ import org.jspecify.annotations.Nullable;
  * unchanged entries, because the heap may be too small for two copies.
  */
 public final class IndexLoader implements CommitLog.LoadVisitor {
-  private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
 
   /**
    * The size of a chunk's keys and entries, in bytes. A chunk can be sorted within the CPU cache,

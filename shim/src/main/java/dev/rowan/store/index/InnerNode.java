@@ -200,7 +200,7 @@ final class InnerNode extends Node {
     separators[size - 1] = inner.firstKey();
     copyFrom(inner, 0);
     live += inner.live;
-    addBytes(inner.liveBytes, inner.keptBytes, inner.heapBytes);
+    addBytes(inner);
     widenRevisionBounds(inner.newestRevision, inner.garbageFrom);
   }
 
@@ -217,11 +217,9 @@ final class InnerNode extends Node {
 
   @Override
   void sumBytes() {
-    liveBytes = 0;
-    keptBytes = 0;
-    heapBytes = 0;
+    clearBytes();
     for (int i = 0; i < size; i++) {
-      addBytes(children[i].liveBytes, children[i].keptBytes, children[i].heapBytes);
+      addBytes(children[i]);
     }
   }
 

@@ -19,7 +19,16 @@ public final class KeyEntry {
   private static final int ENTRY_HEAP_BYTES = 80;
 
   /** The measured heap usage of each older row. */
-  static final int OLDER_ROW_HEAP_BYTES = 24;
+  public static final int OLDER_ROW_HEAP_BYTES = 24;
+
+  /** The heap for a key's element in its lease's set, which shares the key's bytes. */
+  private static final int LEASED_HEAP_BYTES = 56;
+
+  /**
+   * Older rows beyond this number are charged three times. Their array is copied when it grows or
+   * is pruned, and the heap must have room for both copies of a long one.
+   */
+  private static final int SHORT_HISTORY_ROWS = 10_000;
 
   private static final long[] NO_HISTORY = {};
 
@@ -183,9 +192,8 @@ public final class KeyEntry {
   }
 
   /**
-   * Returns the estimated heap usage of this key, in bytes. A leased key is charged twice. That
-   * covers its element in the lease's set, and is generous for long keys. A live key is charged for
-   * its tombstone in advance, so that a deletion never raises the estimate.
+   * Returns the estimated heap usage of this key, in bytes. A live key is charged for its tombstone
+   * in advance, so that a deletion never raises the estimate.
    */
   long heapBytes() {
     return heapBytes(key.length, leaseId != 0, deleted() ? count : count + 1);
@@ -193,7 +201,25 @@ public final class KeyEntry {
 
   /** Returns the estimated heap usage of a key that has the given number of older rows. */
   public static long heapBytes(int keyBytes, boolean leased, long olderRows) {
-    return (leased ? 2L : 1L) * (ENTRY_HEAP_BYTES + keyBytes) + olderRows * OLDER_ROW_HEAP_BYTES;
+    return ENTRY_HEAP_BYTES
+        + keyBytes
+        + (leased ? LEASED_HEAP_BYTES : 0)
+        + olderRows * OLDER_ROW_HEAP_BYTES
+        + Math.max(0, olderRows - SHORT_HISTORY_ROWS) * 2 * OLDER_ROW_HEAP_BYTES;
+  }
+
+  /** Returns the part of {@link #heapBytes()} that no compaction frees. */
+  long liveHeapBytes() {
+    return deleted() ? 0 : heapBytes(key.length, leaseId != 0, 1);
+  }
+
+  /** Returns the size of one of the retained rows, in bytes. */
+  public int bytesOf(long rowId) {
+    if (rowId == id) {
+      return bytes;
+    }
+    int at = indexOf(rowId);
+    return (int) (oldestBytes(at + 1) - oldestBytes(at));
   }
 
   private long oldestBytes(int changes) {
@@ -219,11 +245,15 @@ public final class KeyEntry {
 
   /** Returns whether the given row is one of the retained changes. */
   public boolean retainsRow(long rowId) {
+    return indexOf(rowId) >= 0;
+  }
+
+  private int indexOf(long rowId) {
     int at = lastThrough(RowId.revision(rowId));
     while (at >= 0 && unsigned(signed(at)) > rowId) {
       at--;
     }
-    return at >= 0 && unsigned(signed(at)) == rowId;
+    return at >= 0 && unsigned(signed(at)) == rowId ? at : -1;
   }
 
   /**

@@ -212,18 +212,14 @@ public final class KeyIndexView implements StoreView {
    *
    * @param live the total size of each live key's current row
    * @param kept the size of all rows that have not been pruned
+   * @param liveHeap the part of {@code heap} that no compaction frees
    * @param heap the estimated heap usage of these rows' keys in the index
    */
-  public record Bytes(long live, long kept, long heap) {
-    /** Returns the number of bytes that a compaction at the latest revision would free. */
-    public long reclaimable() {
-      return kept - live;
-    }
-  }
+  public record Bytes(long live, long kept, long liveHeap, long heap) {}
 
   /** Returns the size of the whole store. */
   public Bytes bytes() {
-    return new Bytes(root.liveBytes, root.keptBytes, root.heapBytes);
+    return new Bytes(root.liveBytes, root.keptBytes, root.liveHeapBytes, root.heapBytes);
   }
 
   /**
@@ -238,12 +234,17 @@ public final class KeyIndexView implements StoreView {
   public Bytes bytes(byte[] from, byte @Nullable [] to) {
     Bytes start = bytesBelow(from);
     Bytes end = to == null ? bytes() : bytesBelow(to);
-    return new Bytes(end.live - start.live, end.kept - start.kept, end.heap - start.heap);
+    return new Bytes(
+        end.live - start.live,
+        end.kept - start.kept,
+        end.liveHeap - start.liveHeap,
+        end.heap - start.heap);
   }
 
   private Bytes bytesBelow(byte[] key) {
     long live = 0;
     long kept = 0;
+    long liveHeap = 0;
     long heap = 0;
     Node node = root;
     while (node instanceof InnerNode inner) {
@@ -251,6 +252,7 @@ public final class KeyIndexView implements StoreView {
       for (int i = 0; i < slot; i++) {
         live += inner.children[i].liveBytes;
         kept += inner.children[i].keptBytes;
+        liveHeap += inner.children[i].liveHeapBytes;
         heap += inner.children[i].heapBytes;
       }
       node = inner.children[slot];
@@ -259,9 +261,10 @@ public final class KeyIndexView implements StoreView {
     for (int i = leaf.to(key) - 1; i >= 0; i--) {
       live += leaf.entries[i].liveBytes();
       kept += leaf.entries[i].keptBytes();
+      liveHeap += leaf.entries[i].liveHeapBytes();
       heap += leaf.entries[i].heapBytes();
     }
-    return new Bytes(live, kept, heap);
+    return new Bytes(live, kept, liveHeap, heap);
   }
 
   /**
@@ -270,20 +273,20 @@ public final class KeyIndexView implements StoreView {
    *
    * @param offset the byte offset, which must be less than the total size of the retained rows
    */
-  public KeyEntry entryAtByte(long offset) {
+  public KeyEntry entryAtByte(Measure measure, long offset) {
     long left = offset;
     Node node = root;
     while (node instanceof InnerNode inner) {
       int slot = 0;
-      while (left >= inner.children[slot].keptBytes) {
-        left -= inner.children[slot++].keptBytes;
+      while (left >= measure.kept(inner.children[slot])) {
+        left -= measure.kept(inner.children[slot++]);
       }
       node = inner.children[slot];
     }
     KeyEntry[] entries = ((LeafNode) node).entries;
     int at = 0;
-    while (left >= entries[at].keptBytes()) {
-      left -= entries[at++].keptBytes();
+    while (left >= measure.kept(entries[at])) {
+      left -= measure.kept(entries[at++]);
     }
     return entries[at];
   }

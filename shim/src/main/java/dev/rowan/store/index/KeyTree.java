@@ -98,7 +98,7 @@ final class KeyTree {
   /** Inserts an entry for the key that the last lookup did not find. */
   void insert(KeyEntry entry) {
     copyPath();
-    addBytes(entry.liveBytes(), entry.keptBytes(), entry.heapBytes());
+    addBytes(entry.liveBytes(), entry.keptBytes(), entry.liveHeapBytes(), entry.heapBytes());
     Node right = recomputeBytesAfterSplit(leaf, insertIntoLeaf(~position, entry));
     long revision = entry.modRevision();
     long garbageFrom = entry.garbageFrom();
@@ -130,14 +130,15 @@ final class KeyTree {
     addBytes(
         entry.liveBytes() - (long) found.liveBytes(),
         entry.keptBytes() - found.keptBytes(),
+        entry.liveHeapBytes() - found.liveHeapBytes(),
         entry.heapBytes() - found.heapBytes());
   }
 
   /** Adds to the byte totals of the current leaf and of all its ancestors. */
-  private void addBytes(long live, long kept, long heap) {
-    leaf.addBytes(live, kept, heap);
+  private void addBytes(long live, long kept, long liveHeap, long heap) {
+    leaf.addBytes(live, kept, liveHeap, heap);
     for (int i = 0; i < depth; i++) {
-      path[i].addBytes(live, kept, heap);
+      path[i].addBytes(live, kept, liveHeap, heap);
     }
   }
 
@@ -174,7 +175,7 @@ final class KeyTree {
     copyPath();
     KeyEntry found = leaf.entries[position];
     long before = found.garbageFrom();
-    addBytes(-found.liveBytes(), -found.keptBytes(), -found.heapBytes());
+    addBytes(-found.liveBytes(), -found.keptBytes(), -found.liveHeapBytes(), -found.heapBytes());
     leaf.remove(position);
     recomputeGarbageBounds(before);
     for (int i = depth - 1; i >= 0; i--) {

@@ -225,7 +225,7 @@ final class LeafNode extends Node {
     System.arraycopy(leaf.entries, 0, entries, size, leaf.size);
     size += leaf.size;
     live += leaf.live;
-    addBytes(leaf.liveBytes, leaf.keptBytes, leaf.heapBytes);
+    addBytes(leaf);
     recomputePrefix();
     widenRevisionBounds(leaf.newestRevision, leaf.garbageFrom);
   }
@@ -243,11 +243,10 @@ final class LeafNode extends Node {
 
   @Override
   void sumBytes() {
-    liveBytes = 0;
-    keptBytes = 0;
-    heapBytes = 0;
+    clearBytes();
     for (int i = 0; i < size; i++) {
-      addBytes(entries[i].liveBytes(), entries[i].keptBytes(), entries[i].heapBytes());
+      KeyEntry entry = entries[i];
+      addBytes(entry.liveBytes(), entry.keptBytes(), entry.liveHeapBytes(), entry.heapBytes());
     }
   }
 

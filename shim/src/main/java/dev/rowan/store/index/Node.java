@@ -33,6 +33,9 @@ abstract sealed class Node permits LeafNode, InnerNode {
   /** The estimated heap usage of the keys in this subtree. */
   long heapBytes;
 
+  /** The part of {@link #heapBytes} that a compaction at the latest revision would leave. */
+  long liveHeapBytes;
+
   /** An upper bound on the revisions in this subtree. */
   long newestRevision;
 
@@ -71,13 +74,26 @@ abstract sealed class Node permits LeafNode, InnerNode {
     liveBytes = other.liveBytes;
     keptBytes = other.keptBytes;
     heapBytes = other.heapBytes;
+    liveHeapBytes = other.liveHeapBytes;
     newestRevision = other.newestRevision;
     garbageFrom = other.garbageFrom;
   }
 
-  final void addBytes(long moreLive, long moreKept, long moreHeap) {
+  final void clearBytes() {
+    liveBytes = 0;
+    keptBytes = 0;
+    heapBytes = 0;
+    liveHeapBytes = 0;
+  }
+
+  final void addBytes(Node other) {
+    addBytes(other.liveBytes, other.keptBytes, other.liveHeapBytes, other.heapBytes);
+  }
+
+  final void addBytes(long moreLive, long moreKept, long moreLiveHeap, long moreHeap) {
     liveBytes += moreLive;
     keptBytes += moreKept;
+    liveHeapBytes += moreLiveHeap;
     heapBytes += moreHeap;
   }
 

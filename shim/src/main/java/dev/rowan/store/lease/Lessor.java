@@ -36,6 +36,9 @@ public final class Lessor {
    */
   public static final long EXPIRED_TTL_SECONDS = 0;
 
+  /** The heap that a lease uses, excluding its keys. */
+  public static final int HEAP_BYTES = 300;
+
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
   /** The queue of expiry checks is never rebuilt below this size. */

@@ -12,12 +12,15 @@ import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.store.alarm.AlarmStore;
 import dev.rowan.store.apply.WriteCost;
 import dev.rowan.store.commit.Sequencer;
+import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.index.Measure;
 import dev.rowan.store.quota.FairQuota;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
 import io.grpc.stub.StreamObserver;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +47,8 @@ public final class Quota {
   private final boolean raisesAlarm;
   private final BooleanSupplier enforced;
   private final StoreSize size;
+  private final LongSupplier freeIndexBytes;
+  private final long indexBytesMax;
   private final AlarmStore alarms;
   private final Sequencer sequencer;
   private final AlarmMember ownAlarm;
@@ -63,6 +68,8 @@ public final class Quota {
       boolean raisesAlarm,
       BooleanSupplier enforced,
       StoreSize size,
+      LongSupplier indexBytes,
+      long indexBytesMax,
       AlarmStore alarms,
       Sequencer sequencer,
       long memberId) {
@@ -70,6 +77,8 @@ public final class Quota {
     this.raisesAlarm = raisesAlarm;
     this.enforced = enforced;
     this.size = size;
+    this.freeIndexBytes = () -> indexBytesMax - indexBytes.getAsLong();
+    this.indexBytesMax = indexBytesMax;
     this.alarms = alarms;
     this.sequencer = sequencer;
     this.ownAlarm =
@@ -86,17 +95,27 @@ public final class Quota {
     return configuredBytes;
   }
 
-  /** Returns whether at least 80% of the quota is in use. */
+  /** Returns whether at least 80% of the quota or of the index's memory is in use. */
   public boolean isNearlyFull() {
-    return !fits(Math.max(1, configuredBytes / 5));
+    return lacksStorage(Long.MAX_VALUE) || lacksMemory(Long.MAX_VALUE);
   }
 
   /**
    * Returns whether the store is nearly full, and its old revisions are larger than the remaining
    * space. A large store that rarely changes can therefore still wait for a slow backup.
    */
-  public boolean needsPruning(long reclaimableBytes) {
-    return isNearlyFull() && !fits(reclaimableBytes);
+  public boolean needsPruning(KeyIndexView.Bytes bytes) {
+    return lacksStorage(Measure.STORAGE.reclaimable(bytes))
+        || lacksMemory(Measure.MEMORY.reclaimable(bytes));
+  }
+
+  /** Returns whether less is free than these bytes, and than a fifth of the quota. */
+  private boolean lacksStorage(long bytes) {
+    return !fits(Math.min(bytes, Math.max(1, configuredBytes / 5)));
+  }
+
+  private boolean lacksMemory(long bytes) {
+    return bytes > 0 && freeIndexBytes.getAsLong() < Math.min(bytes, indexBytesMax / 5);
   }
 
   public boolean allows(PutRequest put) {

@@ -2,6 +2,9 @@ package dev.rowan.store.quota;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rowan.store.index.Measure;
+import java.util.HashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,33 +19,49 @@ import org.slf4j.LoggerFactory;
 public final class Baseline {
   public static final String BUCKET = "quota";
 
+  /** A bucket of its own, because earlier versions take any row of the other for their baseline. */
+  public static final String MEMORY_BUCKET = "quota-memory";
+
   static final ByteString ID = ByteString.copyFromUtf8("baseline");
 
   private static final Logger log = LoggerFactory.getLogger(Baseline.class);
 
-  private @Nullable Usage usage;
-  private volatile @Nullable Usage committed;
+  /** The maps are replaced rather than changed. */
+  private Map<Measure, Usage> usage = Map.of();
 
-  /** Returns the current baseline, or null while the store has plenty of free space. */
-  @Nullable Usage current() {
-    return usage;
+  private volatile Map<Measure, Usage> committed = Map.of();
+
+  static String bucket(Measure measure) {
+    return measure == Measure.STORAGE ? BUCKET : MEMORY_BUCKET;
   }
 
-  @Nullable Usage committed() {
-    return committed;
+  /** Returns the current baseline, or null while the store has plenty of free space. */
+  @Nullable Usage current(Measure measure) {
+    return usage.get(measure);
+  }
+
+  @Nullable Usage committed(Measure measure) {
+    return committed.get(measure);
   }
 
   /**
-   * Sets the baseline from the content of its meta row. A null content means that the row was
+   * Sets a baseline from the content of its meta row. A null content means that the row was
    * removed.
    */
-  public void set(@Nullable ByteString blob) {
+  public void set(Measure measure, @Nullable ByteString blob) {
+    usage = new HashMap<>(usage);
+    usage.remove(measure);
     try {
-      usage = blob == null ? null : Usage.decode(blob);
+      if (blob != null) {
+        usage.put(measure, Usage.decode(blob));
+      }
     } catch (InvalidProtocolBufferException e) {
       log.warn("the stored quota baseline is unreadable; a new one will be recorded");
-      usage = null;
     }
+  }
+
+  public void clear() {
+    usage = Map.of();
   }
 
   public void commit() {

@@ -117,8 +117,8 @@ public final class EarlyCompaction {
         }
         busy = false;
       });
-    } else if (mayCompact && quota.canMakeRoom(view)) {
-      long revision = dueRevision();
+    } else if (mayCompact && quota.canMakeRoom(QuotaLevel.NEAR, view)) {
+      long revision = dueRevision(quota.canMakeRoom(QuotaLevel.URGENT, view));
       if (revision > view.compactRevision()) {
         compact(revision);
       }
@@ -137,8 +137,7 @@ public final class EarlyCompaction {
   }
 
   /** Returns the revision to compact at, or -1 if no compaction is due. */
-  private long dueRevision() {
-    boolean urgent = quota.hasReached(QuotaLevel.URGENT);
+  private long dueRevision(boolean urgent) {
     if (urgent || isOlder(compactedNanos, INTERVAL)) {
       for (RevisionSample each : seen.reversed()) {
         if (isOlder(each.nanos, urgent ? URGENT_RETENTION : RETENTION)) {

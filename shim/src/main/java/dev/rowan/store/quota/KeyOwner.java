@@ -3,6 +3,7 @@ package dev.rowan.store.quota;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.proto.rowanpb.QuotaOwner;
+import dev.rowan.store.index.ClusterPrefix;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.model.ResourceName;
 import java.util.List;
@@ -24,19 +25,12 @@ record KeyOwner(ByteString prefix, boolean singleKey) {
    */
   private static final int SHOWN_BYTES_MAX = 300;
 
-  /** A key that every Kubernetes cluster has under its {@code --etcd-prefix}. */
-  private static final ByteString CLUSTER_MARKER =
-      ByteString.copyFromUtf8("namespaces/kube-system");
-
-  /** The maximum depth of an {@code --etcd-prefix} that can be detected, in path elements. */
-  private static final int ROOT_DEPTH_MAX = 3;
-
   /**
    * Returns the owners of a key, from broadest to narrowest. A key that is not in any resource
    * belongs to {@link #STORE}.
    */
   static List<KeyOwner> of(ByteString key, KeyIndexView view) {
-    int root = rootLength(key, view);
+    int root = ClusterPrefix.length(key, view);
     int resource = resourceLength(key, root);
     int namespace = ResourceName.partLength(key, resource);
     var widest = new KeyOwner(key.substring(0, resource), false);
@@ -48,21 +42,6 @@ record KeyOwner(ByteString prefix, boolean singleKey) {
     // can't be the key's owner.
     boolean containsOthers = resourceLength(widest.prefix.concat(DIRECTORY), root) > resource;
     return List.of(containsOthers ? STORE : widest, single);
-  }
-
-  /**
-   * Returns the length of a key's Kubernetes cluster prefix, or 0 if the key doesn't belong to a
-   * cluster.
-   */
-  private static int rootLength(ByteString key, KeyIndexView view) {
-    int end = ResourceName.afterSlash(key, 1);
-    for (int depth = 0; depth < ROOT_DEPTH_MAX && end > 0; depth++) {
-      if (view.get(key.substring(0, end).concat(CLUSTER_MARKER).toByteArray()) != null) {
-        return end;
-      }
-      end = ResourceName.afterSlash(key, end);
-    }
-    return 0;
   }
 
   private static int resourceLength(ByteString key, int root) {

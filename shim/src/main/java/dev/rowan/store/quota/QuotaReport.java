@@ -6,6 +6,7 @@ import dev.rowan.proto.rowanpb.QuotaOwner;
 import dev.rowan.proto.rowanpb.QuotaState;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.index.Measure;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -74,7 +75,7 @@ public final class QuotaReport {
   }
 
   private Usage usage() {
-    return Usage.of(index.view(), bytesInUse.getAsLong());
+    return Usage.of(Measure.STORAGE, index.view(), bytesInUse.getAsLong());
   }
 
   public synchronized void sample() {
@@ -89,7 +90,7 @@ public final class QuotaReport {
     QuotaState.Builder state = QuotaState.newBuilder();
     Usage now = usage();
     if (fair != null) {
-      fair.report(now, state);
+      fair.report(state);
     }
     if (!enforced.getAsBoolean()) {
       state.clearRefused().clearFull();

@@ -6,6 +6,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.proto.rowanpb.QuotaBaseline;
 import dev.rowan.proto.rowanpb.QuotaOwner;
 import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.index.Measure;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -23,14 +24,14 @@ import org.jspecify.annotations.Nullable;
 record Usage(Map<KeyOwner, Long> owners, long usedBytes) {
   private static final int PROBES = 256;
 
-  static Usage of(KeyIndexView view, long usedBytes) {
-    long total = view.bytes().kept();
+  static Usage of(Measure measure, KeyIndexView view, long usedBytes) {
+    long total = measure.kept(view.bytes());
     long step = step(total);
     Map<KeyOwner, Long> owners = new HashMap<>(Map.of(KeyOwner.STORE, total));
     for (long offset = 0; offset < total; offset += step) {
-      ByteString key = UnsafeByteOperations.unsafeWrap(view.entryAtByte(offset).key());
+      ByteString key = UnsafeByteOperations.unsafeWrap(view.entryAtByte(measure, offset).key());
       for (KeyOwner owner : KeyOwner.of(key, view)) {
-        if (owners.computeIfAbsent(owner, each -> each.bytes(view).kept()) < step) {
+        if (owners.computeIfAbsent(owner, each -> measure.kept(each.bytes(view))) < step) {
           break;
         }
       }

@@ -1,5 +1,6 @@
 package dev.rowan.store.request;
 
+import com.google.common.collect.Iterables;
 import com.google.protobuf.Message;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
@@ -23,6 +24,7 @@ import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.PutResponse;
+import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.proto.mvccpb.Event;
@@ -125,7 +127,23 @@ public sealed interface Command<R> {
 
   record DeleteRange(DeleteRangeRequest request) implements OfClient<DeleteRangeResponse> {}
 
-  record Txn(TxnRequest request) implements OfClient<TxnResponse> {}
+  record Txn(TxnRequest request) implements OfClient<TxnResponse> {
+    /** The heap for the objects of a parsed operation or compare. */
+    private static final int OPERATION_BYTES = 150;
+
+    @Override
+    public int sizeBytes() {
+      return OfClient.super.sizeBytes() + OPERATION_BYTES * operations(request);
+    }
+
+    private static int operations(TxnRequest txn) {
+      int count = txn.getCompareCount();
+      for (RequestOp op : Iterables.concat(txn.getSuccessList(), txn.getFailureList())) {
+        count += 1 + (op.hasRequestTxn() ? operations(op.getRequestTxn()) : 0);
+      }
+      return count;
+    }
+  }
 
   record Compact(CompactionRequest request) implements OfClient<CompactionResponse> {}
 

@@ -1,6 +1,7 @@
 package dev.rowan.store.request;
 
 import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.Head;
 import dev.rowan.store.host.Clock;
 import io.grpc.stub.StreamObserver;
@@ -14,6 +15,9 @@ import java.util.concurrent.CompletableFuture;
 public interface CommandQueue {
   /** Returns the clock that the deadlines of queued commands refer to. */
   Clock clock();
+
+  /** Returns the pool that queued commands are charged to. */
+  MemoryPool memory();
 
   /**
    * Queues a command on behalf of the server itself.

@@ -1,6 +1,9 @@
 package dev.rowan.store.request;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.HeapCost;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.store.model.ResourceName;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -46,7 +49,7 @@ public final class FairQueue<T extends QueuedWork> {
   private static final ByteString FORWARDED = ByteString.copyFromUtf8("forwarded");
 
   private final int itemsMax;
-  private final long bytesMax;
+  private final MemoryPool memory;
   private final boolean fair;
   private final Flow root = new Flow(WITHOUT_KEY, 0);
   private int size;
@@ -148,12 +151,11 @@ public final class FairQueue<T extends QueuedWork> {
   /**
    * Creates an empty queue.
    *
-   * @param bytesMax the maximum total size of the queued items; a single larger item is accepted if
-   *     no other bytes are queued
+   * @param memory limits the total size of the items, but one is accepted if no bytes are queued
    */
-  public FairQueue(int itemsMax, long bytesMax, boolean fair) {
+  public FairQueue(int itemsMax, MemoryPool memory, boolean fair) {
     this.itemsMax = itemsMax;
-    this.bytesMax = bytesMax;
+    this.memory = memory;
     this.fair = fair;
   }
 
@@ -166,10 +168,11 @@ public final class FairQueue<T extends QueuedWork> {
    * include the new item.
    */
   public List<T> offer(T item) {
-    long limit = bytes == 0 ? Long.MAX_VALUE : bytesMax;
+    boolean alone = bytes == 0;
     flowOf(item).items.addLast(item);
     List<T> rejected = List.of();
-    while ((size > itemsMax || bytes > limit) && !rejected.contains(item)) {
+    while ((size > itemsMax || (!alone && memory.free(Account.QUEUES) < 0))
+        && !rejected.contains(item)) {
       rejected = rejected.isEmpty() ? new ArrayList<>() : rejected;
       rejected.add(root.removeCostliest());
       subtractFromTotals(rejected.getLast());
@@ -186,6 +189,7 @@ public final class FairQueue<T extends QueuedWork> {
   private Flow flowOf(T item) {
     size++;
     bytes += item.sizeBytes();
+    memory.add(Account.QUEUES, HeapCost.ofArray(item.sizeBytes()));
     ByteString resource = WITHOUT_KEY;
     ByteString namespace = WITHOUT_KEY;
     ByteString key = fair ? item.key() : null;
@@ -213,6 +217,7 @@ public final class FairQueue<T extends QueuedWork> {
   private boolean subtractFromTotals(T item) {
     size--;
     bytes -= item.sizeBytes();
+    memory.add(Account.QUEUES, -HeapCost.ofArray(item.sizeBytes()));
     return true;
   }
 

@@ -1,6 +1,10 @@
 package dev.rowan.store.request;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.HeapCost;
+import dev.rowan.base.memory.MemoryPool;
+import dev.rowan.base.memory.Reservation;
 import dev.rowan.store.host.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,7 +21,7 @@ public final class PostponedCommands {
    */
   private static final Duration WAIT_MAX = Duration.ofSeconds(15);
 
-  private final long bytesMax;
+  private final MemoryPool pool;
   private final Duration requestTimeout;
   private final Clock clock;
 
@@ -25,24 +29,26 @@ public final class PostponedCommands {
   private List<QueuedCommand<?>> commands = new ArrayList<>();
 
   @GuardedBy("this")
-  private long bytes;
+  private final Reservation memory;
 
-  public PostponedCommands(long bytesMax, Duration requestTimeout, Clock clock) {
+  public PostponedCommands(MemoryPool pool, Duration requestTimeout, Clock clock) {
     this.requestTimeout = requestTimeout;
-    this.bytesMax = bytesMax;
+    this.pool = pool;
+    this.memory = pool.reservation(Account.QUEUES);
     this.clock = clock;
   }
 
   /**
-   * Postpones a command. Returns false if the command has already waited too long, or if the queue
-   * is full.
+   * Postpones a command. Returns false if the command has already waited too long, or if it would
+   * leave other writes less memory than the postponed ones have.
    */
   synchronized boolean add(QueuedCommand<?> queued) {
     long now = clock.nanoTime();
-    if (queued.postponedFor(now).compareTo(WAIT_MAX) > 0 || bytes + queued.sizeBytes() > bytesMax) {
+    long bytes = memory.bytes() + HeapCost.ofArray(queued.sizeBytes());
+    if (queued.postponedFor(now).compareTo(WAIT_MAX) > 0 || bytes > pool.max(Account.QUEUES) / 2) {
       return false;
     }
-    bytes += queued.sizeBytes();
+    memory.resize(bytes);
     return commands.add(queued);
   }
 
@@ -50,7 +56,7 @@ public final class PostponedCommands {
   public synchronized List<QueuedCommand<?>> take() {
     List<QueuedCommand<?>> taken = commands;
     commands = new ArrayList<>();
-    bytes = 0;
+    memory.close();
     taken.forEach(queued -> queued.restart(clock.nanoTime() + requestTimeout.toNanos()));
     return taken;
   }

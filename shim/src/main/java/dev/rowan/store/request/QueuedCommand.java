@@ -27,6 +27,7 @@ public final class QueuedCommand<R> extends QueuedWork {
   private final Caller caller;
   private final StreamObserver<R> reply;
   private final Sender sender;
+  private final int sizeBytes;
 
   /**
    * When the command was first postponed, or null if it never was. Accessed only by the
@@ -59,6 +60,7 @@ public final class QueuedCommand<R> extends QueuedWork {
     this.caller = caller;
     this.reply = reply;
     this.sender = sender;
+    this.sizeBytes = command.sizeBytes();
   }
 
   public Command<R> command() {
@@ -79,7 +81,7 @@ public final class QueuedCommand<R> extends QueuedWork {
 
   @Override
   public int sizeBytes() {
-    return command.sizeBytes();
+    return sizeBytes;
   }
 
   @Override

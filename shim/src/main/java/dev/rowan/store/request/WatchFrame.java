@@ -1,5 +1,6 @@
 package dev.rowan.store.request;
 
+import dev.rowan.base.memory.Sized;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
@@ -15,7 +16,7 @@ import java.util.List;
  * concatenated, all watchers of an event share the bytes of the event and of the header. Only the
  * watch id is encoded separately for each watcher.
  */
-public final class WatchFrame {
+public final class WatchFrame implements Sized {
   private final List<byte[]> pieces = new ArrayList<>(4);
   private int size;
 
@@ -31,6 +32,7 @@ public final class WatchFrame {
     return this;
   }
 
+  @Override
   public int size() {
     return size;
   }

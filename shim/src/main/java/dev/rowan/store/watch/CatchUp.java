@@ -1,9 +1,10 @@
 package dev.rowan.store.watch;
 
+import dev.rowan.base.memory.NoMemory;
+import dev.rowan.base.memory.Reservation;
 import dev.rowan.dialects.LogException;
 import dev.rowan.store.apply.ResponseRows;
 import dev.rowan.store.index.KeyIndexView;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -27,20 +28,16 @@ final class CatchUp implements Runnable {
    */
   private static final int WINDOW_EVENTS = 10_000;
 
-  /**
-   * The number of revisions whose rows are read at a time. This amounts to about 25 MB if all
-   * values have the maximum size.
-   */
-  private static final int READ_REVISIONS = 8;
-
   private final WatchedStore store;
   private final Watcher watcher;
   private final KeyIndexView view;
   private final Consumer<Result> onFinished;
   private final UnsentEvents cache;
+  private final Reservation memory;
   private long next;
   private @Nullable MissedEvents unsent;
   private long tooLargeRevision;
+  private long awaitedBytes;
 
   /**
    * The result of one catch-up run.
@@ -48,19 +45,22 @@ final class CatchUp implements Runnable {
    * @param sentRevision the revision up to which all events were sent
    * @param tooLargeRevision the revision that stopped the run because its events are too large to
    *     send, or 0
+   * @param awaitedBytes the memory that the next run must wait for, or 0
    */
-  record Result(long sentRevision, long tooLargeRevision) {}
+  record Result(long sentRevision, long tooLargeRevision, long awaitedBytes) {}
 
   /**
    * Creates a task for one catch-up run.
    *
    * @param cache holds the events that are left over between runs
+   * @param memory the memory for the first burst, which may be empty. The run closes it
    */
   CatchUp(
       WatchedStore store,
       Watcher watcher,
       KeyIndexView view,
       UnsentEvents cache,
+      Reservation memory,
       Consumer<Result> onFinished) {
     this.store = store;
     this.watcher = watcher;
@@ -68,6 +68,7 @@ final class CatchUp implements Runnable {
     this.onFinished = onFinished;
     this.next = watcher.nextRevision();
     this.cache = cache;
+    this.memory = memory;
     MissedEvents leftOver = cache.take(watcher);
     this.unsent = leftOver != null && leftOver.isValidFor(view) ? leftOver : null;
   }
@@ -108,7 +109,8 @@ final class CatchUp implements Runnable {
         cache.keep(watcher, unsent);
       }
       cache.finished(this);
-      onFinished.accept(new Result(next - 1, tooLargeRevision));
+      memory.close();
+      onFinished.accept(new Result(next - 1, tooLargeRevision, awaitedBytes));
     }
   }
 
@@ -125,44 +127,24 @@ final class CatchUp implements Runnable {
     return true;
   }
 
-  /**
-   * Sends complete revisions until the burst size is reached. Revisions that are too large to read
-   * together are left for the next calls, which send one each. Returns false if the run must stop.
-   */
+  /** Sends one burst of complete revisions. Returns false if the run must stop. */
   private boolean sendBurst(MissedEvents missed) throws LogException {
-    boolean alone = missed.nextIsSentAlone();
-    int to = 0;
-    try (ResponseRows rows = ResponseRows.ofEvents(store.values())) {
-      List<EncodedEvent> events = new ArrayList<>();
-      int at = 0;
-      long bytes = 0;
-      do {
-        to = missed.endOf(at, alone ? 1 : READ_REVISIONS);
-        List<EncodedEvent> more = missed.encode(at, to, rows);
-        if (more == null) {
-          break; // A compaction has deleted some rows, but earlier events can still be sent.
-        }
-        events.addAll(more);
-        bytes += more.stream().mapToLong(event -> event.bytes.length).sum();
-        at = to;
-      } while (!alone && at < missed.size() && bytes < WatchStream.BURST_BYTES);
+    int count = missed.burst();
+    try (memory) {
+      List<EncodedEvent> events =
+          missed.encode(count, ResponseRows.ofEvents(store.values(), memory));
       byte[] header = store.header(view.revision());
-      if (at == 0 || !watcher.stream().send(watcher, _ -> header, events)) {
+      if (events == null || !watcher.stream().send(watcher, _ -> header, events)) {
         return false;
       }
       store.metrics().eventsSent(events.size());
-      next = missed.revisionBefore(at) + 1;
-      missed.removeFirst(at);
+      next = missed.revisionBefore(count) + 1;
+      missed.removeFirst(count);
       return true;
-    } catch (ResponseRows.NoMemory e) {
-      if (!alone) {
-        missed.sendAloneThrough(missed.revisionBefore(to));
-      } else if (e.temporary()) {
-        pause();
-      } else {
-        tooLargeRevision = missed.revisionBefore(1);
-      }
-      return !alone;
+    } catch (NoMemory e) {
+      awaitedBytes = e.temporary() ? e.bytes() : 0;
+      tooLargeRevision = e.temporary() ? 0 : missed.revisionBefore(1);
+      return false;
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.rowan.store.watch;
 
+import dev.rowan.base.memory.Account;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.store.apply.Change;
@@ -99,9 +100,12 @@ final class EventDelivery {
             .limit(PREVIOUS_ROWS_MAX + 1)
             .toArray();
     @Nullable KeyValue[] rows = new KeyValue[ids.length];
+    // The values exist in the driver, as rows and as events.
+    long bytesMax =
+        Math.clamp(store.values().memory().free(Account.EVENTS) / 3, 0, PREVIOUS_BYTES_MAX);
     if (ids.length > PREVIOUS_ROWS_MAX
-        || !store.values().readEvents(ids, rows, PREVIOUS_BYTES_MAX)
-        || ValueCache.heapBytes(rows) > PREVIOUS_BYTES_MAX) {
+        || !store.values().readEvents(ids, rows, bytesMax)
+        || ValueCache.heapBytes(rows) > bytesMax) {
       return null;
     }
     Map<Long, KeyValue> previous = new HashMap<>();
@@ -184,7 +188,7 @@ final class EventDelivery {
     Map<Long, byte[]> headers = new HashMap<>();
     LongFunction<byte[]> header = last -> headers.computeIfAbsent(last, store::header);
     for (Watcher watcher : receivers) {
-      if (watcher.stream().ready()) {
+      if (watcher.stream().ready() && store.maySend(watcher.pending())) {
         watcher.stream().send(watcher, header, watcher.pending());
         store.metrics().eventsSent(watcher.pending().size());
         watcher.sentThrough(revision);

@@ -7,12 +7,12 @@ import dev.rowan.dialects.RowId;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.store.apply.Change;
 import dev.rowan.store.apply.ResponseRows;
+import dev.rowan.store.apply.RowRefs;
 import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndexView;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -30,9 +30,6 @@ final class MissedEvents {
 
   /** The number of events that remained after the latest trim. */
   private int trimmedSize;
-
-  /** The last of the revisions that were too large to read together, or 0. */
-  private long aloneThrough;
 
   /**
    * A change found in the index. {@code previousId} is 0 if there is no previous value to report.
@@ -91,7 +88,7 @@ final class MissedEvents {
   private void trim(int eventsMax) {
     found.sort((a, b) -> Long.compare(a.id, b.id));
     if (found.size() > eventsMax) {
-      int end = endOf(eventsMax, 1);
+      int end = endOfRevision(eventsMax);
       through = revisionBefore(end);
       found.subList(end, found.size()).clear();
     }
@@ -115,36 +112,43 @@ final class MissedEvents {
     return view.compactRevision() == compactRevision;
   }
 
-  /** Records that each revision up to the given one needs a response of its own. */
-  void sendAloneThrough(long revision) {
-    aloneThrough = revision;
-  }
-
-  boolean nextIsSentAlone() {
-    return revisionBefore(1) <= aloneThrough;
-  }
-
   /** Removes the first {@code count} events after they have been sent. */
   void removeFirst(int count) {
     found.subList(0, count).clear();
   }
 
-  /**
-   * Returns the ids of the rows needed to encode the events: one for each put, and one for each
-   * previous value.
-   */
-  private long[] ids(int from, int to) {
-    long[] ids = new long[2 * (to - from)];
-    int n = 0;
-    for (Found change : found.subList(from, to)) {
-      if (!change.deletion) {
-        ids[n++] = change.id;
-      }
-      if (wantsPrevious(change)) {
-        ids[n++] = change.previousId;
-      }
+  /** Returns the rows needed to encode the first events: each put, and each previous value. */
+  private RowRefs refs(int count) {
+    var refs = new RowRefs();
+    found.subList(0, count).forEach(change -> addRows(change, refs));
+    return refs;
+  }
+
+  private void addRows(Found change, RowRefs refs) {
+    if (change.deletion) {
+      // Events are charged twice, but this one is the only copy.
+      refs.addBytes(RowRefs.bareBytes(change.entry) / 2);
+    } else {
+      refs.add(change.entry, change.id);
     }
-    return Arrays.copyOf(ids, n);
+    if (wantsPrevious(change)) {
+      refs.add(change.entry, change.previousId);
+    }
+  }
+
+  /** Returns the number of events in the next revision, and in as many more as fit in a burst. */
+  int burst() {
+    var refs = new RowRefs();
+    int count = 0;
+    while (count < found.size()) {
+      int end = endOfRevision(count);
+      found.subList(count, end).forEach(change -> addRows(change, refs));
+      if (count > 0 && refs.heapBytes() > WatchStream.BURST_BYTES) {
+        break;
+      }
+      count = end;
+    }
+    return count;
   }
 
   /**
@@ -157,21 +161,12 @@ final class MissedEvents {
         && RowId.revision(change.id) - 1 >= compactRevision;
   }
 
-  /**
-   * Returns the index just past the events of the next {@code revisionsMax} revisions. The events
-   * of one revision are never split (W-10).
-   */
-  int endOf(int from, int revisionsMax) {
-    int revisions = 0;
+  /** Returns the index just past the events of a revision, which are never split (W-10). */
+  private int endOfRevision(int from) {
+    long revision = RowId.revision(found.get(from).id);
     int at = from;
-    while (at < found.size()) {
-      long revision = RowId.revision(found.get(at).id);
-      if (revisions++ == revisionsMax) {
-        return at;
-      }
-      while (at < found.size() && RowId.revision(found.get(at).id) == revision) {
-        at++;
-      }
+    while (at < found.size() && RowId.revision(found.get(at).id) == revision) {
+      at++;
     }
     return at;
   }
@@ -184,29 +179,25 @@ final class MissedEvents {
    * Encodes events from the value cache. Returns null if some of their rows are not cached, or if
    * the rows are too large.
    */
-  @Nullable List<EncodedEvent> encodeCached(int from, int to, ValueCache values) {
-    long[] ids = ids(from, to);
-    @Nullable KeyValue[] rows = values.cached(ids);
-    boolean large = ValueCache.heapBytes(rows) > WatchStream.BURST_BYTES;
-    return Arrays.asList(rows).contains(null) || large ? null : encode(from, to, rows);
+  @Nullable List<EncodedEvent> encodeCached(ValueCache values) {
+    RowRefs refs = refs(found.size());
+    return refs.heapBytes() > WatchStream.BURST_BYTES
+        ? null
+        : encode(found.size(), values.cached(refs.ids()));
   }
 
-  /** Encodes events, or returns null if a compaction has deleted one of their rows. */
-  @Nullable List<EncodedEvent> encode(int from, int to, ResponseRows values) throws LogException {
-    IntSummaryStatistics deletedKeys =
-        found.subList(from, to).stream()
-            .filter(change -> change.deletion && !wantsPrevious(change))
-            .mapToInt(change -> change.entry.key().length)
-            .summaryStatistics();
-    values.reserveDeletions(deletedKeys.getCount(), deletedKeys.getSum());
-    @Nullable KeyValue[] rows = values.read(ids(from, to));
-    return Arrays.asList(rows).contains(null) ? null : encode(from, to, rows);
+  /** Encodes the first events, or returns null if a compaction has deleted one of their rows. */
+  @Nullable List<EncodedEvent> encode(int count, ResponseRows values) throws LogException {
+    return encode(count, values.read(refs(count)));
   }
 
-  private List<EncodedEvent> encode(int from, int to, @Nullable KeyValue[] rows) {
-    List<EncodedEvent> events = new ArrayList<>(to - from);
+  private @Nullable List<EncodedEvent> encode(int count, @Nullable KeyValue[] rows) {
+    if (Arrays.asList(rows).contains(null)) {
+      return null;
+    }
+    List<EncodedEvent> events = new ArrayList<>(count);
     int next = 0;
-    for (Found change : found.subList(from, to)) {
+    for (Found change : found.subList(0, count)) {
       KeyValue put = change.deletion ? null : rows[next++];
       KeyValue previous = wantsPrevious(change) ? rows[next++] : null;
       ByteString key = UnsafeByteOperations.unsafeWrap(change.entry.key());

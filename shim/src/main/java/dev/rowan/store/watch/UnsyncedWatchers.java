@@ -1,5 +1,6 @@
 package dev.rowan.store.watch;
 
+import dev.rowan.base.memory.Reservation;
 import dev.rowan.store.index.KeyIndexView;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -106,7 +107,7 @@ final class UnsyncedWatchers {
       remove(watcher);
       watcher.stream().cancel(watcher, store.identity().header(0), compactRevision, "");
     } else if (watcher.stream().ready() && !sendCached(watcher)) {
-      startReader(watcher);
+      startReader(watcher, store.responses().reservation());
     }
   }
 
@@ -130,8 +131,8 @@ final class UnsyncedWatchers {
     if (missed.size() > INLINE_EVENTS_MAX || missed.through() < view.revision()) {
       return false;
     }
-    List<EncodedEvent> events = missed.encodeCached(0, missed.size(), store.values());
-    if (events == null) {
+    List<EncodedEvent> events = missed.encodeCached(store.values());
+    if (events == null || !store.maySend(events)) {
       return false;
     }
     if (!events.isEmpty()) {
@@ -145,18 +146,20 @@ final class UnsyncedWatchers {
     return true;
   }
 
-  private void startReader(Watcher watcher) {
+  private void startReader(Watcher watcher, Reservation memory) {
     CatchUp catchUp =
         new CatchUp(
             store,
             watcher,
             synced.view(),
             unsent,
+            memory,
             end -> hub.execute(() -> catchUpFinished(watcher, end)));
     try {
       readers.execute(catchUp);
       watcher.setCatchingUp(true);
     } catch (RejectedExecutionException e) {
+      memory.close();
       log.atDebug().log("all reader threads are busy; the watcher will catch up later");
     }
   }
@@ -170,8 +173,24 @@ final class UnsyncedWatchers {
     }
     if (end.tooLargeRevision() > 0 && !watcher.closed()) {
       cancelAsTooLarge(watcher, end.tooLargeRevision());
+    } else if (end.awaitedBytes() > 0 && !watcher.closed()) {
+      watcher.setCatchingUp(true);
+      store
+          .responses()
+          .await(end.awaitedBytes(), memory -> hub.execute(() -> resume(watcher, memory)));
     } else {
       catchUp(watcher);
+    }
+  }
+
+  /** Continues with a watcher that has waited for memory, unless a compaction has overtaken it. */
+  private void resume(Watcher watcher, Reservation memory) {
+    watcher.setCatchingUp(false);
+    if (watcher.closed() || watcher.nextRevision() < store.index().view().compactRevision()) {
+      memory.close();
+      catchUp(watcher);
+    } else {
+      startReader(watcher, memory);
     }
   }
 

@@ -1,5 +1,8 @@
 package dev.rowan.store.watch;
 
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.HeapCost;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
 import dev.rowan.store.apply.Change;
 import dev.rowan.store.apply.CommitListener;
@@ -42,6 +45,9 @@ public final class WatchHub implements CommitListener, AutoCloseable {
   /** The memory overhead of a change in bytes, excluding its key and value. */
   private static final int CHANGE_BYTES = 128;
 
+  /** A change is in memory as a row and as an encoded event. */
+  private static final int COPIES = 2;
+
   /** The maximum total size of the queued commits that are merged into a single delivery. */
   private static final long MERGED_BYTES_MAX = 256 << 10;
 
@@ -49,14 +55,13 @@ public final class WatchHub implements CommitListener, AutoCloseable {
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final LinkedBlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
-  private final AtomicLong queuedBytes = new AtomicLong();
   private final AtomicLong queuedEvents = new AtomicLong();
 
   /**
-   * The maximum total size of the changes in the queue. Changes beyond this limit are not queued,
-   * and watchers read them from the log instead.
+   * Changes that don't fit in this pool are not queued, and watchers read them from the log
+   * instead.
    */
-  private final long queuedBytesMax;
+  private final MemoryPool memory;
 
   private final WatchedStore store;
   private final Consumer<Throwable> fatal;
@@ -89,7 +94,7 @@ public final class WatchHub implements CommitListener, AutoCloseable {
     checkedNanos = clock.nanoTime();
     this.store = store;
     this.fatal = host.failed();
-    this.queuedBytesMax = host.memory().queueBytes();
+    this.memory = host.memory();
     SyncedWatchers synced = new SyncedWatchers(store.index().view());
     this.unsynced = new UnsyncedWatchers(store, synced, readers, tasks::add);
     this.delivery = new EventDelivery(store, synced, unsynced);
@@ -122,6 +127,10 @@ public final class WatchHub implements CommitListener, AutoCloseable {
         "etcd_debugging_mvcc_pending_events_total");
   }
 
+  MemoryPool memory() {
+    return memory;
+  }
+
   ResponseHeader header(long revision) {
     return store.identity().header(revision);
   }
@@ -142,13 +151,12 @@ public final class WatchHub implements CommitListener, AutoCloseable {
   public void committed(KeyIndexView view, List<Change> changes) {
     long bytes = 0;
     for (Change change : changes) {
-      bytes += CHANGE_BYTES + change.key().size() + change.value().size();
+      bytes += CHANGE_BYTES + change.key().size() + HeapCost.ofArray(change.value().size());
     }
-    if (queuedBytes.get() + bytes > queuedBytesMax) {
+    if (!memory.tryAdd(Account.EVENTS, COPIES * bytes)) {
       reloaded(view);
       return;
     }
-    queuedBytes.addAndGet(bytes);
     queuedEvents.addAndGet(changes.size());
     tasks.add(new Commit(view, changes, bytes));
   }
@@ -186,9 +194,12 @@ public final class WatchHub implements CommitListener, AutoCloseable {
         all.addAll(next.changes);
         allBytes += next.bytes;
       }
-      queuedBytes.addAndGet(-allBytes);
       queuedEvents.addAndGet(-all.size());
-      delivery.deliver(newest, all);
+      try {
+        delivery.deliver(newest, all);
+      } finally {
+        memory.add(Account.EVENTS, -COPIES * allBytes);
+      }
     }
   }
 

@@ -57,7 +57,7 @@ public final class WatchRequests implements StreamObserver<WatchRequest> {
   public static StreamObserver<WatchRequest> open(
       WatchHub hub, Access access, int fragmentBytes, StreamObserver<WatchFrame> responses) {
     ServerCallStreamObserver<WatchFrame> call = (ServerCallStreamObserver<WatchFrame>) responses;
-    WatchStream stream = new WatchStream(call, fragmentBytes);
+    WatchStream stream = new WatchStream(call, fragmentBytes, hub.memory());
     call.disableAutoRequest();
     call.setOnReadyThreshold(STREAM_BYTES_MAX);
     call.setOnReadyHandler(() -> hub.execute(streams -> streams.ready(stream)));
@@ -130,6 +130,10 @@ public final class WatchRequests implements StreamObserver<WatchRequest> {
     long id = stream.idFor(request.getWatchId());
     if (stream.watcher(id) != null) {
       rejectWatcher(current, "mvcc: duplicate watch ID provided on the WatchStream");
+      return;
+    }
+    if (!stream.admit(range)) {
+      rejectWatcher(current, "rowan: the server has too little memory for more watchers");
       return;
     }
     long start = request.getStartRevision() == 0 ? current + 1 : request.getStartRevision();

@@ -1,6 +1,10 @@
 package dev.rowan.store.watch;
 
 import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.MemoryPool;
+import dev.rowan.base.memory.Reservation;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
 import dev.rowan.proto.etcdserverpb.WatchResponse;
 import dev.rowan.store.request.WatchFrame;
@@ -34,8 +38,12 @@ final class WatchStream {
   /** The watch id for responses that don't belong to a particular watcher. */
   static final long NO_WATCHER = -1;
 
+  /** The heap for a watcher, excluding its keys. */
+  private static final long WATCHER_BYTES = 384;
+
   private final ServerCallStreamObserver<WatchFrame> call;
   private final int fragmentBytes;
+  private final Reservation memory;
   private final Map<Long, Watcher> watchers = new HashMap<>();
   private long nextId;
   private long nextProgressNanos;
@@ -48,7 +56,8 @@ final class WatchStream {
    * @param fragmentBytes the size at or above which a response is split into fragments, if its
    *     watcher allows that
    */
-  WatchStream(ServerCallStreamObserver<WatchFrame> call, int fragmentBytes) {
+  WatchStream(ServerCallStreamObserver<WatchFrame> call, int fragmentBytes, MemoryPool pool) {
+    this.memory = pool.reservation(Account.WATCHERS);
     this.call = call;
     this.fragmentBytes = fragmentBytes;
   }
@@ -63,6 +72,16 @@ final class WatchStream {
 
   Map<Long, Watcher> watchers() {
     return watchers;
+  }
+
+  /** Reserves the memory for a new watcher, and returns whether there was enough. */
+  synchronized boolean admit(KeyRange range) {
+    return !ended && memory.tryResize(memory.bytes() + heapBytes(range));
+  }
+
+  private static long heapBytes(KeyRange range) {
+    byte[] to = range.to();
+    return WATCHER_BYTES + range.from().length + (to == null ? 0L : to.length);
   }
 
   @Nullable Watcher watcher(long id) {
@@ -211,7 +230,9 @@ final class WatchStream {
   synchronized void cancel(
       Watcher watcher, ResponseHeader header, long compactRevision, String reason) {
     watcher.close();
-    watchers.remove(watcher.id());
+    if (watchers.remove(watcher.id(), watcher)) {
+      memory.resize(memory.bytes() - heapBytes(watcher.range()));
+    }
     send(
         WatchResponse.newBuilder()
             .setHeader(header)
@@ -235,5 +256,6 @@ final class WatchStream {
   /** Marks the stream as closed. Must be called when the client has closed the call. */
   synchronized void close() {
     ended = true;
+    memory.close();
   }
 }

@@ -5,8 +5,10 @@ import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.DoubleSupplier;
+import java.util.function.ToDoubleFunction;
 
 /**
  * Registers metrics. A metric that also exists in etcd is registered under both Rowan's name and
@@ -40,6 +42,18 @@ public record Registrar(PrometheusRegistry registry) {
           .callback(gauge -> gauge.call(value.getAsDouble()))
           .register(registry);
     }
+  }
+
+  /** Registers a value for each of a fixed set of labels. */
+  public <T> void gauge(
+      String name, String help, String label, Map<String, T> byLabel, ToDoubleFunction<T> value) {
+    GaugeWithCallback.builder()
+        .name(name)
+        .help(help)
+        .labelNames(label)
+        .callback(
+            gauge -> byLabel.forEach((text, each) -> gauge.call(value.applyAsDouble(each), text)))
+        .register(registry);
   }
 
   /** Registers a string as the label of a gauge that is always 1. */

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import com.google.gson.JsonObject;
 import dev.rowan.api.access.ForwardedCredentials;
 import dev.rowan.base.etcd.StartException;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.net.grpc.CallTracers;
 import dev.rowan.net.grpc.LocalChannel;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
@@ -69,7 +70,7 @@ final class EmbeddedHttp implements AutoCloseable {
         new Gateway(
             services.channel(),
             MESSAGE_BYTES_MAX,
-            () -> Long.MAX_VALUE,
+            MemoryPool.ofProcess(),
             backgroundTasks::add,
             MESSAGE_TIME_MAX);
     var metrics = new Metrics("test").registry();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import dev.rowan.api.access.ForwardedCredentials;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.net.grpc.CallTracers;
 import dev.rowan.net.grpc.ClientPort;
 import dev.rowan.net.grpc.EventLoops;
@@ -47,7 +48,7 @@ class GatewayStreamTest {
             1_000,
             CallTracers.none(),
             new ForwardedCredentials());
-    Gateway gateway = new Gateway(channel.channel(), 1_000, () -> Long.MAX_VALUE, threads, TIME);
+    Gateway gateway = new Gateway(channel.channel(), 1_000, MemoryPool.ofProcess(), threads, TIME);
     var access = new HttpOrigins(Set.of("*"), Set.of("*"), Set.of(), () -> false);
     var health =
         new Health(

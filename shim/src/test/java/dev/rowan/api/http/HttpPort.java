@@ -1,6 +1,7 @@
 package dev.rowan.api.http;
 
 import dev.rowan.base.etcd.StartException;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.net.grpc.ClientPort;
 import dev.rowan.net.grpc.EventLoops;
 import dev.rowan.net.grpc.Keepalive;
@@ -27,7 +28,8 @@ final class HttpPort {
             ClientPort.DETECTION_TIMEOUT),
         loops,
         new Metrics("test").rpc(),
-        pipeline -> {});
+        pipeline -> {},
+        MemoryPool.ofProcess());
   }
 
   /** Serves HTTP at a URL and returns the address. */

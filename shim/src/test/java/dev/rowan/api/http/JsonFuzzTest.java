@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.MemoryPool;
+import dev.rowan.base.memory.Pools;
 import dev.rowan.fuzz.Choices;
 import dev.rowan.fuzz.FuzzContract;
 import dev.rowan.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
@@ -99,7 +102,7 @@ class JsonFuzzTest extends FuzzContract {
    */
   private static List<Object> objects(byte[] body, Choices cuts) {
     List<Object> found = new ArrayList<>();
-    BodyBudget budget = new BodyBudget(BYTES_MAX);
+    MemoryPool budget = Pools.leaving(Account.BODIES, BYTES_MAX);
     JsonObjects objects = new JsonObjects(BYTES_MAX, budget);
     try {
       for (int at = 0; at < body.length; ) {
@@ -115,7 +118,7 @@ class JsonFuzzTest extends FuzzContract {
       found.add(e.getStatus().getCode());
     }
     objects.clear();
-    assertThat(budget.tryReserve(BYTES_MAX)).isTrue();
+    assertThat(budget.tryAdd(Account.BODIES, BYTES_MAX)).isTrue();
     return found;
   }
 

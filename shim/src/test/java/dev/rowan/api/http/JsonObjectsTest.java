@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.Pools;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.netty.buffer.Unpooled;
@@ -30,7 +32,7 @@ class JsonObjectsTest {
     byte[] body = BODY.getBytes(StandardCharsets.UTF_8);
     for (int first = 0; first <= body.length; first++) {
       for (int second = first; second <= body.length; second++) {
-        var objects = new JsonObjects(body.length, new BodyBudget(1 << 20));
+        var objects = new JsonObjects(body.length, Pools.leaving(Account.BODIES, 1 << 20));
         List<String> found = new ArrayList<>();
         feed(objects, Arrays.copyOfRange(body, 0, first), found);
         feed(objects, Arrays.copyOfRange(body, first, second), found);
@@ -44,7 +46,7 @@ class JsonObjectsTest {
 
   @Test
   void streamMayExceedSizeLimitOfSingleObject() throws StatusException {
-    var objects = new JsonObjects(64, new BodyBudget(1 << 20));
+    var objects = new JsonObjects(64, Pools.leaving(Account.BODIES, 1 << 20));
     List<String> found = new ArrayList<>();
     for (int i = 0; i < 1000; i++) {
       feed(objects, ("{\"n\":" + i + "}").getBytes(StandardCharsets.UTF_8), found);
@@ -59,7 +61,7 @@ class JsonObjectsTest {
    */
   @Test
   void bodyIsRejectedWhileSharedMemoryBudgetIsExhausted() throws StatusException {
-    var budget = new BodyBudget(10_000);
+    var budget = Pools.leaving(Account.BODIES, 10_000);
     var first = new JsonObjects(20_000, budget);
     var second = new JsonObjects(20_000, budget);
     first.add(Unpooled.wrappedBuffer(new byte[9_000]));
@@ -74,7 +76,7 @@ class JsonObjectsTest {
 
   @Test
   void objectWithTooManyValuesIsRejected() throws StatusException {
-    var objects = new JsonObjects(1 << 20, new BodyBudget(1 << 21));
+    var objects = new JsonObjects(1 << 20, Pools.leaving(Account.BODIES, 1 << 21));
     String body = "{\"x\":[" + "{},".repeat(60_000) + "{}]}";
     objects.add(Unpooled.copiedBuffer(body, StandardCharsets.UTF_8));
 
@@ -85,7 +87,7 @@ class JsonObjectsTest {
 
   @Test
   void unterminatedObjectIsRejectedAtSizeLimit() throws StatusException {
-    var objects = new JsonObjects(5000, new BodyBudget(1 << 20));
+    var objects = new JsonObjects(5000, Pools.leaving(Account.BODIES, 1 << 20));
     objects.add(Unpooled.wrappedBuffer(new byte[4000]));
 
     assertThatThrownBy(() -> objects.add(Unpooled.wrappedBuffer(new byte[1001])))
@@ -96,7 +98,7 @@ class JsonObjectsTest {
   @Test
   void topLevelValueOtherThanObjectIsRejected() throws StatusException {
     for (String body : List.of("5", "null", "[]", "\"{}\"", "x", "{} }")) {
-      var objects = new JsonObjects(100, new BodyBudget(1 << 20));
+      var objects = new JsonObjects(100, Pools.leaving(Account.BODIES, 1 << 20));
       objects.add(Unpooled.copiedBuffer(body, StandardCharsets.UTF_8));
 
       assertThatThrownBy(
@@ -113,7 +115,7 @@ class JsonObjectsTest {
 
   @Test
   void partialObjectIsReportedAsIncomplete() throws StatusException {
-    var objects = new JsonObjects(100, new BodyBudget(1 << 20));
+    var objects = new JsonObjects(100, Pools.leaving(Account.BODIES, 1 << 20));
     objects.add(Unpooled.copiedBuffer("{\"a\":1", StandardCharsets.UTF_8));
 
     assertThat(objects.next()).isNull();

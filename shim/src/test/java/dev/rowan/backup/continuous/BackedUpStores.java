@@ -13,6 +13,7 @@ import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.RevisionBump;
 import dev.rowan.base.etcd.StartException;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
@@ -30,7 +31,6 @@ import dev.rowan.store.StoreConfig;
 import dev.rowan.store.StoreInternals;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Host;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.IndexLoader;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.model.LeaseRows;
@@ -234,7 +234,7 @@ abstract class BackedUpStores {
           Store.open(
               disk.open(true),
               storeConfig,
-              Host.of(MemoryBudget.ofHeap(), _ -> {})
+              Host.of(MemoryPool.ofProcess(), _ -> {})
                   .withClock(() -> System.nanoTime() + nanos.get()));
 
       var archive = new Archive(bucket, keys, archive().toString());

@@ -10,6 +10,7 @@ import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.RevisionBump;
 import dev.rowan.base.etcd.StartException;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
@@ -20,7 +21,6 @@ import dev.rowan.server.LocalServer;
 import dev.rowan.store.Store;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Host;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.request.Command;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -97,7 +97,7 @@ final class SimulatedServer {
     this.world = world;
     this.disk = disk;
     Host host =
-        Host.of(MemoryBudget.ofHeap(), _ -> {})
+        Host.of(MemoryPool.ofProcess(), _ -> {})
             .withClock(() -> System.nanoTime() + skippedNanos.get());
     server =
         LocalServer.single(

@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.RestoreReport;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.KineSummary;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
@@ -19,7 +20,6 @@ import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.rowan.store.StoreConfig;
 import dev.rowan.store.commit.SmallStore;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.model.LeaseRows;
 import dev.rowan.store.request.Command;
 import java.nio.file.Files;
@@ -150,7 +150,7 @@ class KineImportTest {
 
     assertThat(
             KineImport.importAtStartup(
-                kine(), target(), StoreConfig.DEFAULTS, MemoryBudget.ofHeap(), stopAsked))
+                kine(), target(), StoreConfig.DEFAULTS, MemoryPool.ofProcess(), stopAsked))
         .isInstanceOf(KineImport.ImportResult.Rejected.class);
     assertThat(target().findStore(List.of())).isNull();
   }
@@ -166,7 +166,7 @@ class KineImportTest {
                 kine(),
                 target(),
                 StoreConfig.DEFAULTS,
-                MemoryBudget.ofHeap(),
+                MemoryPool.ofProcess(),
                 new CompletableFuture<>()))
         .isEqualTo(new KineImport.ImportResult.Imported());
     // A second instance that starts later finds that the store isn't empty.
@@ -175,7 +175,7 @@ class KineImportTest {
                 kine(),
                 target(),
                 StoreConfig.DEFAULTS,
-                MemoryBudget.ofHeap(),
+                MemoryPool.ofProcess(),
                 new CompletableFuture<>()))
         .isInstanceOfSatisfying(
             KineImport.ImportResult.DatabaseFailed.class,
@@ -202,7 +202,7 @@ class KineImportTest {
                   kine(),
                   target(),
                   StoreConfig.DEFAULTS,
-                  MemoryBudget.ofHeap(),
+                  MemoryPool.ofProcess(),
                   new CompletableFuture<>()))
           .isInstanceOfSatisfying(
               KineImport.ImportResult.Rejected.class,
@@ -214,7 +214,7 @@ class KineImportTest {
                 kine(),
                 target(),
                 StoreConfig.DEFAULTS,
-                MemoryBudget.ofHeap(),
+                MemoryPool.ofProcess(),
                 new CompletableFuture<>()))
         .isEqualTo(new KineImport.ImportResult.Imported());
 

@@ -2,9 +2,13 @@ package dev.rowan.net.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.StartException;
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.MemoryPool;
+import dev.rowan.base.memory.Pools;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.PutResponse;
@@ -45,11 +49,11 @@ class ClientPortTest {
   private static final Limits LIMITS = new Limits(128, 1_572_864, Integer.MAX_VALUE);
   private static final Keepalive KEEPALIVE =
       new Keepalive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(20));
-  private static final int CONNECTION_BYTES_MAX = 6 << 20;
   private static final URI ANY_PORT = URI.create("http://127.0.0.1:0");
 
   private final Metrics metrics = new Metrics("test");
   private final List<ManagedChannel> channels = new ArrayList<>();
+  private final MemoryPool memory = Pools.of(64, 6);
   private final Streams streams = new Streams();
   private EventLoops loops;
   private ClientPort port;
@@ -125,17 +129,12 @@ class ClientPortTest {
   }
 
   @Test
-  void responseThatFitsInMemoryOnlyOnceIsDelivered() {
-    int bytes = CONNECTION_BYTES_MAX * 5 / 8;
+  void clientThatReadsItsResponseStaysConnectedAlthoughTheMemoryIsExhausted() {
+    int bytes = 2 * (int) memory.max(Account.NETWORK);
 
     assertThat(streamValueOf(bytes).getKvs(0).getValue().size()).isEqualTo(bytes);
-  }
 
-  @Test
-  void responseThatExceedsMemoryLimitClosesItsConnection() {
-    assertThatThrownBy(() -> streamValueOf(CONNECTION_BYTES_MAX + 1))
-        .extracting(e -> Status.fromThrowable(e).getCode())
-        .isEqualTo(Status.Code.UNAVAILABLE);
+    await().until(() -> memory.used(Account.NETWORK) < 16 << 10);
   }
 
   private RangeResponse streamValueOf(int bytes) {
@@ -241,7 +240,7 @@ class ClientPortTest {
             loops,
             metrics.rpc(),
             (ChannelPipeline connection) -> {},
-            new ConnectionMemory.Limit(CONNECTION_BYTES_MAX));
+            memory);
     opened.listen();
     return opened;
   }

@@ -2,118 +2,134 @@ package dev.rowan.net.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.MemoryPool;
+import dev.rowan.base.memory.Pools;
+import dev.rowan.base.memory.Reservation;
 import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class ConnectionMemoryTest {
   private static final long MIB = 1 << 20;
 
-  private final ConnectionMemory.Limit limit = new ConnectionMemory.Limit(10 * MIB);
-  private final EmbeddedChannel large = new EmbeddedChannel();
-  private final EmbeddedChannel small = new EmbeddedChannel();
+  private final MemoryPool pool = Pools.of(32, 16);
+  private final ConnectionCuts cuts = new ConnectionCuts(pool);
+  private final EmbeddedChannel large = frozen();
+  private final EmbeddedChannel small = frozen();
+  private final ConnectionMemory ofLarge = cuts.track(large);
+  private final ConnectionMemory ofSmall = cuts.track(small);
+  private final List<Reservation> started = new ArrayList<>();
+
+  private static EmbeddedChannel frozen() {
+    var channel = new EmbeddedChannel();
+    channel.freezeTime();
+    return channel;
+  }
+
+  /** Lets enough time pass to detect a stall, and runs an action in each period. */
+  private void pass(Runnable eachPeriod) {
+    for (int i = 0; i <= ConnectionMemory.SLOW_PERIODS_MAX; i++) {
+      eachPeriod.run();
+      for (EmbeddedChannel channel : List.of(large, small)) {
+        channel.advanceTimeBy(ConnectionMemory.CHECK_PERIOD.toNanos(), TimeUnit.NANOSECONDS);
+        channel.runPendingTasks();
+      }
+    }
+  }
 
   @Test
-  void largestConnectionIsClosedWhenMemoryLimitIsExceeded() {
-    ConnectionMemory holdsMost = limit.of(large);
-    ConnectionMemory asks = limit.of(small);
-    holdsMost.add(9 * MIB);
-    asks.add(MIB);
-    run();
+  void stalledClientStaysConnectedUntilItKeepsAnotherWaiting() {
+    ofLarge.add(9 * MIB);
+    ofSmall.add(MIB);
+    pass(() -> {});
     assertThat(large.isOpen()).isTrue();
 
-    asks.add(MIB);
-    run();
+    pool.responses().await(8 * MIB, started::add);
+    pass(() -> {});
 
     assertThat(large.isOpen()).isFalse();
     assertThat(small.isOpen()).isTrue();
-    assertThat(limit.held()).isEqualTo(2 * MIB);
-    holdsMost.add(-9 * MIB);
-    assertThat(limit.held()).as("what a closed connection frees was free").isEqualTo(2 * MIB);
+    assertThat(started).hasSize(1);
+    ofLarge.add(-9 * MIB);
+    assertThat(pool.used(Account.NETWORK)).isEqualTo(MIB);
   }
 
   @Test
-  void connectionThatReleasesItsMemoryStaysOpen() {
-    ConnectionMemory memory = limit.of(large);
-    for (int i = 0; i < 100; i++) {
-      memory.add(9 * MIB);
-      memory.add(-9 * MIB);
-    }
-    run();
+  void clientThatReadsStaysConnectedAlthoughItHoldsTheMost() {
+    ofLarge.add(10 * MIB);
+    ofSmall.add(7 * MIB);
+    pool.responses().await(8 * MIB, started::add);
+
+    pass(() -> ofLarge.add(-MIB / 4));
 
     assertThat(large.isOpen()).isTrue();
-    assertThat(limit.held()).isZero();
+    assertThat(small.isOpen()).isFalse();
   }
 
   @Test
-  void limitIsStillEnforcedAfterFirstConnectionIsClosed() {
-    ConnectionMemory first = limit.of(large);
-    first.add(11 * MIB);
-    run();
-    ConnectionMemory second = limit.of(small);
-    second.add(11 * MIB);
-    run();
+  void requestThatStopsArrivingCountsAsAStall() {
+    ofLarge.addIncomplete(13 * MIB);
+    pass(() -> ofLarge.addIncomplete(MIB / 4));
+    assertThat(large.isOpen()).isTrue();
+
+    pass(() -> {});
 
     assertThat(large.isOpen()).isFalse();
-    assertThat(small.isOpen()).isFalse();
-    assertThat(limit.held()).isZero();
+  }
+
+  @Test
+  void connectionWithTheMostCallsIsClosedIfTheyExceedThePool() {
+    ofSmall.add(12 * MIB);
+    while (pool.free(Account.CALLS) > MIB) {
+      ofLarge.callOpened();
+    }
+
+    while (pool.free(Account.CALLS) >= 0) {
+      ofSmall.callOpened();
+    }
+    large.runPendingTasks();
+    small.runPendingTasks();
+
+    assertThat(large.isOpen()).isFalse();
+    assertThat(small.isOpen()).isTrue();
+    assertThat(pool.used(Account.CALLS)).isLessThan(2 * MIB);
   }
 
   @Test
   void smallAllocationsAreCountedLazilyAndReleasedOnClose() {
-    ConnectionMemory memory = limit.of(large);
-    memory.add(100);
-    assertThat(limit.held()).isZero();
-    memory.add(MIB);
-    assertThat(limit.held()).isEqualTo(MIB + 100);
+    ofLarge.add(100);
+    assertThat(pool.used(Account.NETWORK)).isZero();
+
+    ofLarge.add(MIB);
+    assertThat(pool.used(Account.NETWORK)).isEqualTo(MIB + 100);
 
     var _ = large.close();
-    run();
-
-    assertThat(limit.held()).isZero();
+    assertThat(pool.used(Account.NETWORK)).isZero();
   }
 
   @Test
-  void pendingResponsesCountTowardsLimitWhileEventLoopIsBusy() {
-    ConnectionMemory memory = limit.of(large);
-    memory.countPendingResponse(6 << 20);
-    assertThat(memory.isCut()).isFalse();
+  void responseIsCountedOnceFromItsStartUntilItIsRead() {
+    ofLarge.addPending(9 * MIB);
+    ofLarge.addResponseFrame(4 << 20);
+    assertThat(pool.used(Account.NETWORK)).isEqualTo(9 * MIB);
 
-    memory.countPendingResponse(6 << 20);
-
-    assertThat(memory.isCut()).isTrue();
-    run();
-    assertThat(large.isOpen()).isFalse();
-    assertThat(limit.held()).isZero();
-  }
-
-  @Test
-  void memoryOfPendingResponsesIsReleasedOnceEventLoopRuns() {
-    ConnectionMemory memory = limit.of(large);
-    memory.countPendingResponse(6 << 20);
-    run();
-    memory.countPendingResponse(6 << 20);
-    run();
-
-    assertThat(memory.isCut()).isFalse();
-    assertThat(limit.held()).isZero();
-  }
-
-  @Test
-  void responseIsCountedOnceWhileItsFramesArrive() {
-    ConnectionMemory memory = limit.of(large);
-    memory.countPendingResponse(9 << 20);
-
-    memory.addResponseFrame(4 << 20);
-    assertThat(limit.held()).isEqualTo(9 * MIB);
-    run();
-    memory.addResponseFrame(5 << 20);
-
-    assertThat(limit.held()).isEqualTo(9 * MIB);
-    assertThat(memory.isCut()).isFalse();
-  }
-
-  private void run() {
+    ofLarge.addResponseFrame(5 << 20);
+    ofLarge.flushed(9 * MIB);
     large.runPendingTasks();
-    small.runPendingTasks();
+
+    assertThat(pool.used(Account.NETWORK)).isEqualTo(9 * MIB);
+  }
+
+  @Test
+  void responseThatIsDroppedBeforeItsFramesIsReleased() {
+    ofLarge.addPending(6 * MIB);
+
+    ofLarge.flushed(6 * MIB);
+    large.runPendingTasks();
+
+    assertThat(pool.used(Account.NETWORK)).isZero();
   }
 }

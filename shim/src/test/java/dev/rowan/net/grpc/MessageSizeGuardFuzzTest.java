@@ -3,6 +3,8 @@ package dev.rowan.net.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.fuzz.Choices;
 import dev.rowan.fuzz.FuzzContract;
 import io.netty.buffer.ByteBuf;
@@ -35,9 +37,9 @@ class MessageSizeGuardFuzzTest extends FuzzContract {
     var passed = new Passed();
     Http2ConnectionHandler handler =
         new Http2ConnectionHandlerBuilder().server(true).frameListener(passed).build();
-    var limit = new ConnectionMemory.Limit(Long.MAX_VALUE);
+    MemoryPool pool = MemoryPool.ofProcess();
     var channel = new EmbeddedChannel(handler);
-    MessageSizeGuard.install(handler, MESSAGE_BYTES_MAX, limit.of(channel));
+    MessageSizeGuard.install(handler, MESSAGE_BYTES_MAX, new ConnectionCuts(pool).track(channel));
     Http2FrameListener guarded = handler.decoder().frameListener();
     ChannelHandlerContext context = channel.pipeline().context(handler);
     handler.connection().remote().createStream(STREAM, false);
@@ -60,7 +62,7 @@ class MessageSizeGuardFuzzTest extends FuzzContract {
     assertThat(passed.data.toByteArray())
         .isEqualTo(Arrays.copyOf(body, passed.reset ? before : sent));
     channel.finishAndReleaseAll();
-    assertThat(limit.held()).isZero();
+    assertThat(pool.used(Account.NETWORK) + pool.used(Account.CALLS)).isZero();
   }
 
   /** Generates length-prefixed messages. Some of the prefixes contain an arbitrary length. */

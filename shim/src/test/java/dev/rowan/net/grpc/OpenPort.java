@@ -1,6 +1,7 @@
 package dev.rowan.net.grpc;
 
 import dev.rowan.base.etcd.StartException;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.net.tls.TlsContexts;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
@@ -64,7 +65,8 @@ final class OpenPort implements AutoCloseable {
                 setupTimeout),
             loops,
             new Metrics("test").rpc(),
-            this::http);
+            this::http,
+            MemoryPool.ofProcess());
     try {
       port.listen();
     } catch (StartException e) {

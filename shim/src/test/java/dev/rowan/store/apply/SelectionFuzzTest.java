@@ -119,10 +119,15 @@ class SelectionFuzzTest extends FuzzContract {
 
   private static RangeResponse answer(RangeRequest request, History history) {
     Selection selection =
-        Selection.of(request, history.index.view(), history.states.size() - 1, -1, _ -> {});
-    @Nullable KeyValue[] values = new KeyValue[selection.ids().length];
+        Selection.of(
+            request,
+            history.index.view(),
+            history.states.size() - 1,
+            -1,
+            new Selection.Room(Long.MAX_VALUE, false));
+    @Nullable KeyValue[] values = new KeyValue[selection.refs().count()];
     for (int i = 0; i < values.length; i++) {
-      values[i] = history.rows.get(selection.ids()[i]);
+      values[i] = history.rows.get(selection.refs().id(i));
     }
     return selection.buildResponse(values).build();
   }

@@ -2,6 +2,8 @@ package dev.rowan.store.commit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.Pools;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.QueuedCommand;
@@ -13,7 +15,7 @@ import org.junit.jupiter.api.Test;
 final class BacklogTest {
   private static final long MILLISECOND = Duration.ofMillis(1).toNanos();
 
-  private final Backlog backlog = new Backlog(1 << 20, false);
+  private final Backlog backlog = new Backlog(Pools.leaving(Account.QUEUES, 1 << 20), false);
 
   @Test
   void nextBatchWaitsForClientsOfPreviousBatch() {

@@ -2,6 +2,7 @@ package dev.rowan.store.commit;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.Identity;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
@@ -17,7 +18,6 @@ import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.auth.AuthStore;
 import dev.rowan.store.auth.SimpleTokens;
 import dev.rowan.store.host.Host;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.Garbage;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.request.Command;
@@ -99,7 +99,7 @@ public final class SmallStore implements AutoCloseable {
             null,
             Identity.of(state.head().clusterId(), 1, 2),
             CALL_MAX,
-            Host.of(MemoryBudget.ofHeap(), fatal));
+            Host.of(MemoryPool.ofProcess(), fatal));
     state.setListener((view, changes) -> listener.accept(view, changes));
     if (history != null) {
       sequencer.retainInHistory(history, _ -> true);
@@ -109,7 +109,7 @@ public final class SmallStore implements AutoCloseable {
 
   /** Returns a {@link Host} that fails the test if its store fails. */
   public static Host host() {
-    return Host.of(MemoryBudget.ofHeap(), Assertions::fail);
+    return Host.of(MemoryPool.ofProcess(), Assertions::fail);
   }
 
   /** Runs one pruning step. */

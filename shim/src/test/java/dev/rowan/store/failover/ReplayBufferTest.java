@@ -3,6 +3,8 @@ package dev.rowan.store.failover;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.base.memory.MemoryPool;
+import dev.rowan.base.memory.PoolSize;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.CommitLog;
@@ -21,7 +23,8 @@ class ReplayBufferTest {
   private static final Duration AGE_MAX = Duration.ofSeconds(60);
   private static final Head FIRST = new Head(1, 1, -1, 0, 7);
 
-  private final ReplayBuffer buffer = new ReplayBuffer(4_000, AGE_MAX);
+  private final ReplayBuffer buffer =
+      new ReplayBuffer(new MemoryPool(new PoolSize(32 << 20, 8 << 20, 4 * 4_000)), AGE_MAX);
   private final Batches batches = new Batches(FIRST);
 
   /** Adds a batch with one row, and returns the log head from before that batch. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.rowanpb.Explanation;
 import dev.rowan.proto.rowanpb.HistoryActivityRequest;
@@ -16,7 +17,6 @@ import dev.rowan.proto.rowanpb.KeyFilter;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Clock;
-import dev.rowan.store.host.MemoryBudget;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -55,7 +55,7 @@ class DeletedNamespaceTest {
             store.state.index(),
             store.state.values(),
             null,
-            MemoryBudget.ofHeap(),
+            MemoryPool.ofProcess(),
             Clock.SYSTEM);
     put(NAMESPACE, "v1", "Namespace", "", "");
     put(REVOKED, "rbac.authorization.k8s.io/v1", "RoleBinding", "", "");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
@@ -13,7 +14,6 @@ import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.store.commit.InterceptedLog;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Clock;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.model.HistoryExclusions;
 import dev.rowan.store.model.HistoryReach;
@@ -175,7 +175,7 @@ class HistoryExpiryTest {
               store.state.index(),
               store.state.values(),
               null,
-              MemoryBudget.ofHeap(),
+              MemoryPool.ofProcess(),
               Clock.SYSTEM);
       assertThat(HistoryModel.read(past, left.completeFrom(), 10))
           .containsExactly("a=value " + (left.completeFrom() - 2));

@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.MemoryPool;
+import dev.rowan.base.memory.Pools;
+import dev.rowan.base.memory.Reservation;
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
@@ -12,10 +16,8 @@ import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Clock;
-import dev.rowan.store.host.MemoryBudget;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -37,7 +39,7 @@ class HistoryManifestsTest {
             store.state.index(),
             store.state.values(),
             null,
-            MemoryBudget.ofHeap(),
+            MemoryPool.ofProcess(),
             Clock.SYSTEM);
   }
 
@@ -112,15 +114,14 @@ class HistoryManifestsTest {
   void longDocumentReservesMemoryAndIsSentInParts() throws Exception {
     store.put(KEY, configMap("😀".repeat(600_000)));
     store.delete(KEY);
-    Semaphore memory = new Semaphore(1 << 17);
-    int allKib = memory.availablePermits();
+    Reservation memory = MemoryPool.ofProcess().reservation(Account.DOCUMENTS);
     HistoryManifests manifests = new HistoryManifests(historyStore, deleted(), _ -> true, memory);
     String document = read(manifests).getFirst();
-    int objectsKib = allKib - memory.availablePermits();
+    int objectsKib = (int) (memory.bytes() >> 10);
 
     ManifestFile file = manifests.file();
     ByteString sent = file.nextPart().getYamlBytes();
-    assertThat(allKib - memory.availablePermits()).isGreaterThan(objectsKib + 2000);
+    assertThat((int) (memory.bytes() >> 10)).isGreaterThan(objectsKib + 2000);
     while (!file.isComplete()) {
       ByteString part = file.nextPart().getYamlBytes();
       assertThat(part.size()).isLessThan(1 << 20);
@@ -129,7 +130,7 @@ class HistoryManifestsTest {
     manifests.close();
 
     assertThat(sent.toStringUtf8().equals(document)).isTrue();
-    assertThat(memory.availablePermits()).isEqualTo(allKib);
+    assertThat(memory.bytes()).isZero();
   }
 
   @Test
@@ -261,7 +262,13 @@ class HistoryManifestsTest {
             .setRangeEnd(KeyRange.endOf(ByteString.copyFromUtf8(pods)))
             .build();
 
-    assertThat(read(new HistoryManifests(historyStore, all, _ -> true, new Semaphore(8))))
+    assertThat(
+            read(
+                new HistoryManifests(
+                    historyStore,
+                    all,
+                    _ -> true,
+                    Pools.leaving(Account.DOCUMENTS, 8 << 10).reservation(Account.DOCUMENTS))))
         .singleElement()
         .satisfies(yaml -> assertThat(yaml).contains("kind: ReplicaSet"));
   }
@@ -281,13 +288,22 @@ class HistoryManifestsTest {
   void concurrentRequestsShareOneMemoryLimit() throws Exception {
     store.put(KEY, configMap("x".repeat(2 << 10)));
     store.delete(KEY);
-    Semaphore memory = new Semaphore(7);
-    HistoryManifests first = new HistoryManifests(historyStore, deleted(), _ -> true, memory);
+    MemoryPool pool = Pools.leaving(Account.DOCUMENTS, 7 << 10);
+    HistoryManifests first =
+        new HistoryManifests(
+            historyStore, deleted(), _ -> true, pool.reservation(Account.DOCUMENTS));
     assertThat(read(first)).hasSize(1);
 
-    assertThatThrownBy(() -> read(new HistoryManifests(historyStore, deleted(), _ -> true, memory)))
+    assertThatThrownBy(() ->
+            read(
+                new HistoryManifests(
+                    historyStore, deleted(), _ -> true, pool.reservation(Account.DOCUMENTS))))
         .hasMessageContaining("not enough memory for more manifests");
     first.close();
-    assertThat(read(new HistoryManifests(historyStore, deleted(), _ -> true, memory))).hasSize(1);
+    assertThat(
+            read(
+                new HistoryManifests(
+                    historyStore, deleted(), _ -> true, pool.reservation(Account.DOCUMENTS))))
+        .hasSize(1);
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.History;
 import dev.rowan.harness.Seed;
 import dev.rowan.harness.Suite;
@@ -14,7 +15,6 @@ import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Clock;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.Garbage;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.model.HistoryExclusions;
@@ -45,7 +45,7 @@ class HistoryStoreTest {
         store.state.index(),
         store.state.values(),
         config,
-        MemoryBudget.ofHeap(),
+        MemoryPool.ofProcess(),
         Clock.SYSTEM);
   }
 
@@ -161,7 +161,7 @@ class HistoryStoreTest {
               store.state.index(),
               store.state.values(),
               null,
-              MemoryBudget.ofHeap(),
+              MemoryPool.ofProcess(),
               Clock.SYSTEM);
 
       assertThat(HistoryModel.read(past, 4, 10)).containsExactly("a=3");
@@ -206,7 +206,7 @@ class HistoryStoreTest {
               store.state.index(),
               new ValueCache(store.log, CACHE_BYTES),
               ALL,
-              MemoryBudget.ofHeap(),
+              MemoryPool.ofProcess(),
               Clock.SYSTEM);
 
       assertThat(HistoryModel.readSince(past, 1, 10))
@@ -229,7 +229,7 @@ class HistoryStoreTest {
               store.state.index(),
               new ValueCache(store.log, CACHE_BYTES),
               null,
-              MemoryBudget.ofHeap(),
+              MemoryPool.ofProcess(),
               Clock.SYSTEM);
 
       assertThat(HistoryModel.readSince(past, 0, 10)).containsExactly("4 a=3");
@@ -273,7 +273,7 @@ class HistoryStoreTest {
               store.state.index(),
               store.state.values(),
               null,
-              MemoryBudget.ofHeap(),
+              MemoryPool.ofProcess(),
               Clock.SYSTEM);
 
       assertThat(past.range(only("a").setAt(revision(2)).build()).getRowsCount()).isEqualTo(1);

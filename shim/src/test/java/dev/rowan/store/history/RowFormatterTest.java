@@ -3,12 +3,12 @@ package dev.rowan.store.history;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.proto.rowanpb.HistoryRangeRequest;
 import dev.rowan.proto.rowanpb.HistoryRangeResponse;
 import dev.rowan.proto.rowanpb.ValueForm;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Clock;
-import dev.rowan.store.host.MemoryBudget;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,7 +22,7 @@ class RowFormatterTest {
         store.state.index(),
         store.state.values(),
         null,
-        MemoryBudget.ofHeap(),
+        MemoryPool.ofProcess(),
         Clock.SYSTEM);
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.LogException;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
@@ -21,7 +22,8 @@ final class ReadersTest {
 
   @Test
   void completedReadIsNotAlsoRejectedAsTimedOut() {
-    Readers readers = new Readers(queue::add, Clock.SYSTEM, Duration.ZERO);
+    Readers readers =
+        new Readers(queue::add, MemoryPool.ofProcess().responses(), Clock.SYSTEM, Duration.ZERO);
     readers.run(reply -> answer(reply, "v"), answers);
     queue.remove().run();
     readers.rejectLate(System.nanoTime());
@@ -31,7 +33,8 @@ final class ReadersTest {
 
   @Test
   void timedOutReadIsRejectedOnceAndItsResponseIsDropped() {
-    Readers readers = new Readers(queue::add, Clock.SYSTEM, Duration.ZERO);
+    Readers readers =
+        new Readers(queue::add, MemoryPool.ofProcess().responses(), Clock.SYSTEM, Duration.ZERO);
     readers.run(reply -> answer(reply, "v"), answers);
     readers.rejectLate(System.nanoTime());
     readers.rejectLate(System.nanoTime());
@@ -42,7 +45,9 @@ final class ReadersTest {
 
   @Test
   void readIsNotRejectedBeforeItsDeadline() {
-    Readers readers = new Readers(queue::add, Clock.SYSTEM, Duration.ofDays(1));
+    Readers readers =
+        new Readers(
+            queue::add, MemoryPool.ofProcess().responses(), Clock.SYSTEM, Duration.ofDays(1));
     readers.run(reply -> answer(reply, "v"), answers);
     readers.rejectLate(System.nanoTime());
 
@@ -52,7 +57,8 @@ final class ReadersTest {
   @Test
   void reportingProgressExtendsTheReadDeadline() {
     Duration timeout = Duration.ofHours(1);
-    Readers readers = new Readers(queue::add, Clock.SYSTEM, timeout);
+    Readers readers =
+        new Readers(queue::add, MemoryPool.ofProcess().responses(), Clock.SYSTEM, timeout);
     readers.run(
         reply -> {
           long late = System.nanoTime() + timeout.toNanos();
@@ -68,7 +74,9 @@ final class ReadersTest {
 
   @Test
   void readFailsWithTimeoutWhenDatabaseIsUnavailable() {
-    Readers readers = new Readers(queue::add, Clock.SYSTEM, Duration.ofDays(1));
+    Readers readers =
+        new Readers(
+            queue::add, MemoryPool.ofProcess().responses(), Clock.SYSTEM, Duration.ofDays(1));
     readers.run(
         _ -> {
           throw new LogException.Unavailable("gone", new IllegalStateException());
@@ -86,6 +94,7 @@ final class ReadersTest {
             _ -> {
               throw new RejectedExecutionException();
             },
+            MemoryPool.ofProcess().responses(),
             Clock.SYSTEM,
             Duration.ZERO);
 

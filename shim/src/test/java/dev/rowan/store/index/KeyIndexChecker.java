@@ -44,9 +44,9 @@ final class KeyIndexChecker {
     assertThat(entries).hasSameSizeAs(expected);
     long offset = 0;
     for (int i = 0; i < entries.size(); i++) {
-      assertThat(view.entryAtByte(offset)).isSameAs(entries.get(i));
+      assertThat(view.entryAtByte(Measure.STORAGE, offset)).isSameAs(entries.get(i));
       offset += entries.get(i).keptBytes();
-      assertThat(view.entryAtByte(offset - 1)).isSameAs(entries.get(i));
+      assertThat(view.entryAtByte(Measure.STORAGE, offset - 1)).isSameAs(entries.get(i));
       assertThat(entries.get(i).key()).isEqualTo(expected.get(i));
       checkEntry(entries.get(i));
     }

@@ -103,6 +103,7 @@ final class KeyModel {
   KeyIndexView.Bytes bytes(byte[] from, byte @Nullable [] to) {
     long live = 0;
     long kept = 0;
+    long liveHeap = 0;
     long heap = 0;
     for (byte[] key : keys(from, to)) {
       long newest = 0;
@@ -111,10 +112,11 @@ final class KeyModel {
         kept += newest;
       }
       live += live(key) ? newest : 0;
-      long copies = live(key) && rows(key).getLast().leaseId() != 0 ? 2 : 1;
-      heap += copies * (80 + key.length) + 24L * (rows(key).size() - (live(key) ? 0 : 1));
+      long entry = 80L + key.length + (live(key) && rows(key).getLast().leaseId() != 0 ? 56 : 0);
+      liveHeap += live(key) ? entry + 24 : 0;
+      heap += entry + 24L * (rows(key).size() - (live(key) ? 0 : 1));
     }
-    return new KeyIndexView.Bytes(live, kept, heap);
+    return new KeyIndexView.Bytes(live, kept, liveHeap, heap);
   }
 
   /** Returns the ids of the rows that are visible at a revision, in key order. */

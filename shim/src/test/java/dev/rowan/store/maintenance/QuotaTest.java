@@ -49,7 +49,15 @@ class QuotaTest {
 
   private Quota bytes(long bytes) {
     return new Quota(
-        bytes, true, () -> true, size, store.state.alarms(), store.sequencer, SmallStore.MEMBER);
+        bytes,
+        true,
+        () -> true,
+        size,
+        store.state::indexBytes,
+        1L << 30,
+        store.state.alarms(),
+        store.sequencer,
+        SmallStore.MEMBER);
   }
 
   private static PutRequest.Builder put(int bytes) {

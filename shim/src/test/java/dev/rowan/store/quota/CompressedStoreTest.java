@@ -28,12 +28,11 @@ final class CompressedStoreTest implements FairQuota.Batch {
   private long usedBytes = 1;
   private final FairQuota quota =
       new FairQuota(
-          QUOTA_BYTES,
+          new FairQuota.Space(QUOTA_BYTES, () -> usedBytes),
+          new FairQuota.Space(1L << 30, () -> 0),
           Map.of(),
-          1L << 30,
           index,
           new Baseline(),
-          () -> usedBytes,
           () -> false,
           () -> 0);
 
@@ -55,7 +54,7 @@ final class CompressedStoreTest implements FairQuota.Batch {
       put("/registry/secrets/b/loop", 1);
     }
 
-    assertThat(quota.canMakeRoom(view())).isTrue();
+    assertThat(quota.canMakeRoom(QuotaLevel.NEAR, view())).isTrue();
   }
 
   private void floodUntilRefused(String prefix, int compression) {

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.base.memory.Account;
+import dev.rowan.base.memory.Pools;
 import dev.rowan.harness.Seed;
 import dev.rowan.telemetry.tracing.CallTrace;
 import java.util.ArrayList;
@@ -19,7 +21,8 @@ final class FairQueueTest {
   private static final String REPORTS = "/registry/example.com/reports/";
   private static final String LEASE = "/registry/leases/kube-node-lease/a";
 
-  private final FairQueue<Item> queue = new FairQueue<>(1_000, 10_000_000, true);
+  private final FairQueue<Item> queue =
+      new FairQueue<>(1_000, Pools.leaving(Account.QUEUES, 10_000_000), true);
 
   private static final class Item extends QueuedWork {
     private final String key;
@@ -110,7 +113,7 @@ final class FairQueueTest {
   @ValueSource(booleans = {true, false})
   void itemsAreDequeuedExactlyOnceAndInOrderWithinEachPrefix(boolean fair) {
     Random random = new Random(Seed.get());
-    var small = new FairQueue<Item>(50, 200_000, fair);
+    var small = new FairQueue<Item>(50, Pools.leaving(Account.QUEUES, 200_000), fair);
     List<Item> model = new ArrayList<>();
     for (int step = 0; step < 20_000; step++) {
       if (random.nextInt(5) < 3) {

@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import dev.rowan.api.access.ForwardedCredentials;
 import dev.rowan.api.rpc.WatchService;
 import dev.rowan.base.etcd.Identity;
+import dev.rowan.base.memory.MemoryPool;
+import dev.rowan.base.memory.PoolSize;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.net.grpc.CallTracers;
 import dev.rowan.net.grpc.LocalChannel;
@@ -11,7 +13,6 @@ import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.commit.InterceptedLog;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Clock;
-import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.request.LinearizableRead;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.nio.file.Path;
@@ -39,7 +40,8 @@ final class SmallHub implements AutoCloseable {
 
   SmallHub(Path directory, Duration progressInterval) throws Exception {
     store = new SmallStore(directory);
-    var memory = new MemoryBudget(1 << 20, 0, 2L * EVENT_BYTES_MAX, 0, 0);
+    var memory =
+        new MemoryPool(new PoolSize(256 << 20, (1 << 18) + 2L * EVENT_BYTES_MAX * 8 / 5, 1 << 20));
     values = new ValueCache(failing(store.log), memory, Clock.SYSTEM);
     Identity identity = Identity.of(store.state.head().clusterId(), SmallStore.MEMBER, 2);
     hub =

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.net.grpc.TestCall;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.watch.Watcher.WatchOptions;
@@ -13,7 +14,8 @@ import org.junit.jupiter.api.Test;
 
 class SyncedWatchersTest {
   private final SyncedWatchers synced = new SyncedWatchers(new KeyIndex().view());
-  private final WatchStream stream = new WatchStream(new TestCall<>(), 1 << 20);
+  private final WatchStream stream =
+      new WatchStream(new TestCall<>(), 1 << 20, MemoryPool.ofProcess());
 
   @Test
   void lookupFindsSingleKeyAndRangeWatchers() {

@@ -3,6 +3,7 @@ package dev.rowan.store.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.RowId;
 import dev.rowan.net.grpc.TestCall;
 import dev.rowan.store.index.KeyIndex;
@@ -36,6 +37,11 @@ class UnsentEventsTest {
 
   static Watcher watcher() {
     var options = new Watcher.WatchOptions(true, true, false, false, false);
-    return new Watcher(new WatchStream(new TestCall<>(), 1 << 20), 0, KeyRange.all(), options, 1);
+    return new Watcher(
+        new WatchStream(new TestCall<>(), 1 << 20, MemoryPool.ofProcess()),
+        0,
+        KeyRange.all(),
+        options,
+        1);
   }
 }

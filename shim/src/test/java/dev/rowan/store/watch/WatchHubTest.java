@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.KeyRange;
+import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.LogException;
 import dev.rowan.net.grpc.TestCall;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
@@ -138,17 +139,17 @@ class WatchHubTest {
     }
     client.create(range("a", "").setStartRevision(3).setPrevKv(true));
     assertThat(client.next().getEvents(0).getKv().getModRevision()).isEqualTo(3);
-    // Revisions are read 8 at a time, so the first burst contains 8 revisions.
-    await().until(() -> hub.hub.counts().lagRevisions() == 20);
+    // Three revisions and their previous values fit in the first burst.
+    await().until(() -> hub.hub.counts().lagRevisions() == 25);
 
-    store.compact(11);
+    store.compact(6);
     store.prune(100);
     client.requestResponses(WatchClient.ALL);
 
     for (int revision = 4; revision <= 30; revision++) {
       Event event = client.take().getEvents(0);
       assertThat(event.getKv().getModRevision()).isEqualTo(revision);
-      assertThat(event.hasPrevKv()).as("revision %s", revision).isEqualTo(revision != 11);
+      assertThat(event.hasPrevKv()).as("revision %s", revision).isEqualTo(revision != 6);
     }
   }
 
@@ -368,7 +369,7 @@ class WatchHubTest {
    */
   @Test
   void watcherIsNotAddedToClosedStream() {
-    WatchStream stream = new WatchStream(new TestCall<>(), 1 << 20);
+    WatchStream stream = new WatchStream(new TestCall<>(), 1 << 20, MemoryPool.ofProcess());
     var options = new WatchOptions(true, true, false, false, false);
     CompletableFuture<WatcherCounts> counts = new CompletableFuture<>();
     hub.hub.execute(streams -> {

@@ -1,0 +1,73 @@
+package dev.rowan.store.apply;
+
+import dev.rowan.store.index.KeyEntry;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * The rows that a response needs, with their sizes. The index knows these, so the response's memory
+ * can be reserved before anything is read. Not thread-safe.
+ */
+public final class RowRefs {
+
+  /** The heap for the objects of a row without a value, or for the event of a deletion. */
+  private static final int BARE_ROW_BYTES = 96;
+
+  private long[] ids = new long[4];
+  private int[] sizes = new int[4];
+  private int count;
+  private long heapBytes;
+
+  /** Returns the latest rows of the given keys. */
+  static RowRefs latest(List<KeyEntry> entries) {
+    var refs = new RowRefs();
+    entries.forEach(entry -> refs.add(entry, entry.id()));
+    return refs;
+  }
+
+  /** Returns the heap for one of a key's retained rows. */
+  public static long heapBytes(KeyEntry entry, long id) {
+    return ValueCache.heapBytes(entry.bytesOf(id));
+  }
+
+  /** Returns the memory for a key that is sent without a value. */
+  public static long bareBytes(KeyEntry entry) {
+    return (long) BARE_ROW_BYTES + entry.key().length;
+  }
+
+  public void add(KeyEntry entry, long id) {
+    if (count == ids.length) {
+      ids = Arrays.copyOf(ids, 2 * count);
+      sizes = Arrays.copyOf(sizes, 2 * count);
+    }
+    ids[count] = id;
+    sizes[count] = entry.bytesOf(id);
+    heapBytes += ValueCache.heapBytes(sizes[count++]);
+  }
+
+  /** Adds the memory of a part of the response that needs no row. */
+  public void addBytes(long bytes) {
+    heapBytes += bytes;
+  }
+
+  public int count() {
+    return count;
+  }
+
+  public long[] ids() {
+    return Arrays.copyOf(ids, count);
+  }
+
+  long id(int index) {
+    return ids[index];
+  }
+
+  /** Returns the size of a row in the database. */
+  int size(int index) {
+    return sizes[index];
+  }
+
+  public long heapBytes() {
+    return heapBytes;
+  }
+}
