@@ -581,3 +581,18 @@ tests:
         alertname: RowanCertificateExpiresSoon
       - eval_time: 50m
         alertname: RowanCertificateExpired
+
+  - name: a flood shortens the history
+    interval: 1m
+    input_series:
+      - series: 'rowan_history_reach_seconds{job="rowan",instance="a"}'
+        values: '3600x10 60x10'
+      - series: 'rowan_history_shortened{job="rowan",instance="a"}'
+        values: '0x10 1x10'
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: RowanHistoryShortened
+      - eval_time: 15m
+        alertname: RowanHistoryShortened
+        exp_alerts:
+          - exp_labels: { severity: "warning", job: "rowan", instance: "a" }
