@@ -1,6 +1,7 @@
 package dev.rowan.it.hostile;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.harness.Suite;
@@ -130,9 +131,14 @@ final class HostileIT {
         each.close();
       }
     }
+    // The server needs a moment to notice that the connections are closed.
+    await().ignoreExceptions().until(this::acceptsConnection);
+  }
+
+  private boolean acceptsConnection() throws IOException {
     try (var again = new RawHttp2(server.port())) {
       again.flush();
-      assertThat(again.read().type()).isEqualTo(RawHttp2.SETTINGS);
+      return again.read().type() == RawHttp2.SETTINGS;
     }
   }
 

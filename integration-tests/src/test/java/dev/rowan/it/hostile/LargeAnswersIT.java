@@ -66,7 +66,7 @@ class LargeAnswersIT {
 
       assertThatThrownBy(() -> client.kv().range(ALL)).hasMessageContaining("larger than max");
       assertOversizedWritesAreRejected(client);
-      jsonIsLimited(server);
+      jsonIsLimited(server, database.equals("SQLite") ? 15 : 11);
       assertOnlyOversizedWatcherIsCancelled(client);
 
       assertThat(server.process().isAlive()).isTrue();
@@ -88,9 +88,10 @@ class LargeAnswersIT {
     assertThat(count.getHeader().getRevision()).isEqualTo(KEYS + 1);
   }
 
-  private static void jsonIsLimited(Server server) throws IOException, InterruptedException {
+  private static void jsonIsLimited(Server server, int tooManyKeys)
+      throws IOException, InterruptedException {
     try (HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
-      HttpResponse<String> tooMany = range(http, server, 15);
+      HttpResponse<String> tooMany = range(http, server, tooManyKeys);
       assertThat(tooMany.statusCode()).isEqualTo(429);
       assertThat(tooMany.body()).contains("too large for JSON");
       // Together these responses exceed the memory limit, so the requests succeed only if the
