@@ -126,7 +126,8 @@ class ConsoleIT extends OpenConsole {
   void unwritableArchiveIsNotShownAsSavedBackup() throws IOException {
     Path file = Files.createFile(Server.newDirectory("archive").resolve("file"));
     try (Server own =
-        Embedded.overSqlite("--enable-console", "--backup-url=file://" + file + "/archive")) {
+        Embedded.overSqlite(
+            "--enable-console", "--begin-empty", "--backup-url=file://" + file + "/archive")) {
       await()
           .until(() -> Scrape.of(own.port()).value("rowan_backup_failing{task=\"snapshot\"}") > 0);
 
