@@ -142,8 +142,8 @@ final class FairQuotaIT {
           .forEach(CompletableFuture::join);
 
       put(client, LEASE, "renewed");
-      assertThat(client.kv().range(Requests.all().setLimit(150_000).build()).getKvsCount())
-          .isEqualTo(150_000);
+      assertThat(client.kv().range(Requests.all().setLimit(75_000).build()).getKvsCount())
+          .isEqualTo(75_000);
     }
   }
 
@@ -185,9 +185,9 @@ final class FairQuotaIT {
       assertThatThrownBy(() -> floodWithKeys(client, 130)).hasMessageContaining("too many keys");
       var list = Requests.get("/registry/pods/").setRangeEnd(Requests.get("/registry/q").getKey());
 
-      assertThat(client.kv().range(list.setLimit(5_000).build()).getKvsCount()).isEqualTo(5_000);
+      assertThat(client.kv().range(list.setLimit(3_000).build()).getKvsCount()).isEqualTo(3_000);
       assertThatThrownBy(() ->
-              IntStream.rangeClosed(11, 20)
+              IntStream.rangeClosed(7, 20)
                   .forEach(i -> client.kv().range(list.setLimit(500L * i).build())))
           .hasMessageContaining("larger than max");
     }
