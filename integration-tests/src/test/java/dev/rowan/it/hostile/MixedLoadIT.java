@@ -113,7 +113,9 @@ final class MixedLoadIT {
           default -> List.of("--data-dir=" + directory.resolve("data"));
         });
     List<String> command =
-        new ArrayList<>(List.of("env", "ROWAN_PROFILE=" + (heapMib == 32 || heapMib == 128 ? "small" : "default")));
+        new ArrayList<>(
+            List.of(
+                "env", "ROWAN_PROFILE=" + (heapMib == 32 || heapMib == 128 ? "small" : "default")));
     command.addAll(Launcher.command(List.of("-Xmx" + heapMib + "m"), flags));
     return new Server(
         "mixed",

@@ -151,7 +151,7 @@ class PlannerTest {
         false,
         file && (bits & 2) != 0 ? Map.of() : null,
         (bits & 4) != 0 ? new LastServed(new Head(9, 9, -1, 9, 9), 1, true, 1, 0, false) : null,
-        ArchiveContent.values()[bits >> 4],
+        List.of(ArchiveContent.values()).get(bits >> 4),
         (bits & 8) != 0 ? failure : null);
   }
 
