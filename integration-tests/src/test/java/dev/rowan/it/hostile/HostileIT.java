@@ -57,6 +57,7 @@ final class HostileIT {
   void start() {
     server = Rowan.withHeap(HEAP_MIB);
     wellBehavedClient = server.client();
+    serveOther();
   }
 
   @AfterAll
