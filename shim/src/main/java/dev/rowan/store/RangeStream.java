@@ -115,7 +115,7 @@ final class RangeStream {
     var read = ResponseRows.ofRead(reads.values(), memory, () -> {});
     var room =
         new Selection.Room(
-            Math.min(read.bytesLeft(), (long) CHUNK_FACTOR_MAX * chunkBytesWanted), true);
+            Math.min(read.bytesLeft() / 4, (long) CHUNK_FACTOR_MAX * chunkBytesWanted), true);
     Selection selection =
         Selection.of(chunkRequest(), now, now.revision(), now.compactRevision(), room);
     @Nullable KeyValue[] rows = read.read(selection.refs());

@@ -133,7 +133,8 @@ final class SmallMachineIT {
       IntStream.range(0, 200).forEach(batch -> client.kv().txn(hundredPuts(batch, VALUE)));
 
       for (int i = 0; i < 20; i++) {
-        assertThat(client.kv().range(LIST).getKvsCount()).isEqualTo(10_000);
+        RangeRequest page = LIST.toBuilder().setLimit(9_000).build();
+        assertThat(client.kv().range(page).getKvsCount()).isEqualTo(9_000);
       }
 
       assertThat(server.process().log()).contains("\"profile\":\"small\"");

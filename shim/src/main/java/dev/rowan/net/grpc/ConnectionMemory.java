@@ -112,10 +112,13 @@ final class ConnectionMemory {
     }
   }
 
-  /** Like {@link #add}, for a request that is still arriving, whose growth is progress too. */
+  /**
+   * Like {@link #add}, for a request that is still arriving, whose growth is progress too. It is
+   * charged twice, because its fragments retain the larger buffers that they were read into.
+   */
   void addIncomplete(long more) {
     transferredBytes += Math.max(0, more);
-    add(more);
+    add(2 * more);
   }
 
   /** Returns whether there is memory to keep receiving a request. */
