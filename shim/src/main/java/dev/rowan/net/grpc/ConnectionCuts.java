@@ -2,10 +2,12 @@ package dev.rowan.net.grpc;
 
 import dev.rowan.base.memory.Account;
 import dev.rowan.base.memory.MemoryPool;
+import dev.rowan.support.Memory;
 import io.netty.channel.Channel;
 import java.util.Comparator;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToLongFunction;
 
 /**
@@ -15,7 +17,15 @@ import java.util.function.ToLongFunction;
  */
 final class ConnectionCuts {
 
+  /**
+   * The limit for all partly received requests. They fragment Netty's buffers, for which the small
+   * profile has no room.
+   */
+  private static final long INCOMPLETE_BYTES_MAX =
+      Memory.isSmallProfile() ? Memory.HEAP_BYTES / 12 : Long.MAX_VALUE;
+
   private final MemoryPool pool;
+  private final AtomicLong incompleteBytes = new AtomicLong();
   private final Set<ConnectionMemory> open = ConcurrentHashMap.newKeySet();
   private final Set<ConnectionMemory> stalled = ConcurrentHashMap.newKeySet();
 
@@ -35,6 +45,18 @@ final class ConnectionCuts {
           memory.closed();
         });
     return memory;
+  }
+
+  void addIncomplete(long bytes) {
+    if (bytes != 0) {
+      incompleteBytes.addAndGet(bytes);
+    }
+  }
+
+  /** One request may exceed the limit, provided that all others use at most a quarter of it. */
+  boolean admitsIncomplete(long ownBytes) {
+    long total = incompleteBytes.get();
+    return total <= INCOMPLETE_BYTES_MAX || total - ownBytes <= INCOMPLETE_BYTES_MAX / 4;
   }
 
   void checkCalls() {

@@ -26,6 +26,9 @@ final class ConnectionMemory {
   /** Messages of at least this size are always counted. {@link #CALL_BYTES} covers smaller ones. */
   static final int LARGE_BYTES = 4 * 1024;
 
+  /** Requests below this size are refused only if the pool is exhausted. */
+  private static final int SMALL_REQUEST_BYTES = 64 * 1024;
+
   /** A deliberately high estimate of the memory for a call, excluding its messages. */
   private static final int CALL_BYTES = 8 * 1024;
 
@@ -119,11 +122,13 @@ final class ConnectionMemory {
   void addIncomplete(long more) {
     transferredBytes += Math.max(0, more);
     add(2 * more);
+    cuts.addIncomplete(more);
   }
 
-  /** Returns whether there is memory to keep receiving a request. */
-  boolean admitsIncomplete() {
-    return pool.free(Account.NETWORK) >= 0;
+  /** Returns whether there is memory to keep receiving a request of which this much has arrived. */
+  boolean admitsIncomplete(long ownBytes) {
+    return pool.free(Account.NETWORK) >= 0
+        && (ownBytes < SMALL_REQUEST_BYTES || cuts.admitsIncomplete(ownBytes));
   }
 
   /**

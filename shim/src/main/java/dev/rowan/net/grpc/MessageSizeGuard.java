@@ -98,7 +98,7 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
       long waiting = bytesLeft > 0 ? length - bytesLeft : 0;
       memory.addIncomplete(waiting - bufferedBytes);
       bufferedBytes = waiting;
-      return waiting < ConnectionMemory.LARGE_BYTES || memory.admitsIncomplete()
+      return waiting < ConnectionMemory.LARGE_BYTES || memory.admitsIncomplete(waiting)
           ? null
           : EtcdError.TOO_MANY_REQUESTS.status();
     }
