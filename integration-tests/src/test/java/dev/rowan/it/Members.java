@@ -39,7 +39,7 @@ public final class Members {
   }
 
   /** Returns the flags that configure a Rowan server as a quorum member. */
-  static List<String> flags(String name, int peerPort, String cluster) {
+  public static List<String> flags(String name, int peerPort, String cluster) {
     return List.of(
         "--name=" + name, "--listen-peer-urls=" + url(peerPort), "--initial-cluster=" + cluster);
   }

@@ -54,20 +54,25 @@ public final class Rowan {
     return List.of("-Xmx" + megabytes + "m", "-XX:+ExitOnOutOfMemoryError");
   }
 
-  /**
-   * Starts a server on a new SQLite file, with the profile and heap that the launcher chooses for a
-   * machine with 128 MiB, and waits until it is ready.
-   */
+  /** Starts a server with 128 MiB of memory on a new SQLite file, and waits until it is ready. */
   public static Server onSmallMachine(String... flags) {
-    Path directory = Server.newDirectory("rowan-small");
+    return startingWithMemory(128, newFile(), flags).awaitReady();
+  }
+
+  /**
+   * Starts a server with the profile and heap that the launcher chooses for a container with this
+   * many MiB. Returns immediately.
+   */
+  public static Server startingWithMemory(int mib, String endpoint, String... flags) {
+    Path directory = Server.newDirectory("rowan-sized");
     int port = Ports.free();
-    List<String> command = new ArrayList<>(List.of("env", "ROWAN_PROFILE=small"));
+    List<String> command =
+        new ArrayList<>(List.of("env", "ROWAN_PROFILE=" + (mib <= 256 ? "small" : "default")));
     command.addAll(
         Launcher.command(
-            List.of("-Xmx32m", "-XX:+ExitOnOutOfMemoryError"),
-            arguments(directory, port, "sqlite://" + directory.resolve("rowan.db"), flags)));
-    ServerProcess process = ServerProcess.start(command, directory.resolve("log"));
-    return new Server("rowan-small", process.awaitReady(), port, directory);
+            heap(Math.min(mib / 2, mib - 96)), arguments(directory, port, endpoint, flags)));
+    return new Server(
+        "rowan-sized", ServerProcess.start(command, directory.resolve("log")), port, directory);
   }
 
   /** Starts a server on a new PostgreSQL database, and waits until it is ready. */

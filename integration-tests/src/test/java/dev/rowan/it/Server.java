@@ -63,7 +63,7 @@ public record Server(String name, Running running, int port, Path directory, Lis
   }
 
   /** Waits until the server's process is ready. */
-  Server awaitReady() {
+  public Server awaitReady() {
     var _ = process().awaitReady();
     return this;
   }

@@ -74,6 +74,12 @@ import org.slf4j.LoggerFactory;
 public final class Server implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Server.class);
 
+  /**
+   * Ratis keeps several copies of an entry, for which a smaller heap has no room next to the pool.
+   * A heap of 64 MiB reports a little less than that.
+   */
+  private static final long MEMBER_HEAP_BYTES_MIN = 60L << 20;
+
   /** How long in-flight calls may continue after a shutdown signal, as in etcd. */
   private static final Duration STOP_GRACE = Duration.ofSeconds(7);
 
@@ -220,7 +226,13 @@ public final class Server implements AutoCloseable {
     var _ = port.serve(addresses.metrics(), monitors);
   }
 
-  private static MemoryPool memory(ServerConfig config) {
+  private static MemoryPool memory(ServerConfig config) throws StartException {
+    if (config.quorum() != null && Memory.HEAP_BYTES < MEMBER_HEAP_BYTES_MIN) {
+      throw new StartException(
+          "a quorum member needs at least 160 MiB of memory, because large values would exhaust "
+              + "this heap of %d MiB. Raise the memory limit, or -Xmx in ROWAN_JAVA_OPTS to 64m"
+                  .formatted(Memory.HEAP_BYTES >> 20));
+    }
     long features =
         Stream.of(config.quorum(), config.backup(), config.store().history())
             .filter(Objects::nonNull)

@@ -93,7 +93,7 @@ record KvReads(
     int rows = found == null ? Integer.MAX_VALUE : found.selection.refs().count();
     if (found == null || rows > EVENT_LOOP_ROWS_MAX || !respondFromCache(found, permit, reply)) {
       run(
-          timed -> read(request, permit, timed),
+          timed -> read(request, found, permit, timed),
           rows <= SMALL_ROWS_MAX,
           request.getKey(),
           call,
@@ -104,8 +104,11 @@ record KvReads(
   private boolean respondFromCache(
       Found found, ReadPermit permit, StreamObserver<RangeResponse> reply) {
     RowRefs refs = found.selection.refs();
+    if (!values.memory().responses().maySend(refs.heapBytes())) {
+      return false;
+    }
     @Nullable KeyValue[] rows = values.cached(refs.ids());
-    if (hasMissingRow(rows) || !values.memory().responses().maySend(refs.heapBytes())) {
+    if (hasMissingRow(rows)) {
       return false;
     }
     respond(found, rows, permit, reply);
@@ -169,16 +172,25 @@ record KvReads(
    * Reads a range on a reader thread. A page of a Kubernetes resource ends early if it can't fit,
    * because kube-apiserver continues while it has fewer keys than the count. Other clients may take
    * a short page for the last one.
+   *
+   * @param selected the whole range, if the event loop has already selected it
    */
-  private void read(RangeRequest request, ReadPermit permit, Readers.Reply<RangeResponse> reply)
+  private void read(
+      RangeRequest request,
+      @Nullable Found selected,
+      ReadPermit permit,
+      Readers.Reply<RangeResponse> reply)
       throws LogException {
     for (int attempt = 1; ; attempt++) {
-      KeyIndexView view = index.view();
       ResponseRows read = rows(reply);
-      boolean shortens =
-          request.getLimit() > 0
-              && ClusterPrefix.isInResource(request.getKey(), request.getRangeEnd(), view);
-      Found found = find(request, view, new Room(read.bytesLeft(), shortens));
+      Found found = attempt == 1 ? selected : null;
+      if (found == null || found.selection.refs().heapBytes() > read.bytesLeft()) {
+        KeyIndexView view = index.view();
+        boolean shortens =
+            request.getLimit() > 0
+                && ClusterPrefix.isInResource(request.getKey(), request.getRangeEnd(), view);
+        found = find(request, view, new Room(read.bytesLeft(), shortens));
+      }
       @Nullable KeyValue[] rows = read.read(found.selection.refs());
       // Rows can be overwritten, compacted and pruned during a read. If any are missing, a read of
       // the latest state is retried.

@@ -7,17 +7,16 @@ import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Seed;
-import dev.rowan.harness.ServerProcess;
 import dev.rowan.harness.Suite;
-import dev.rowan.it.Launcher;
 import dev.rowan.it.Members;
+import dev.rowan.it.Rowan;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -30,15 +29,23 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Suite.Limits
 final class MixedLoadIT {
-  private static final List<Integer> HEAPS_MIB = List.of(32, 96, 256);
+  private static final List<Integer> MEMORY_MIB = List.of(128, 256, 512);
 
-  /** The manual asks for 256 MiB of memory for a member, whose Raft log the pool doesn't cover. */
-  private static final List<Integer> MEMBER_HEAPS_MIB = List.of(128, 96, 256);
+  /** A member refuses to start with 128 MiB, so it gets the smallest heap that it accepts. */
+  private static final int MEMBER_MIB_MIN = 160;
 
   private static final List<String> BACKENDS = List.of("sqlite", "postgres", "mariadb", "quorum");
   private static final List<String> TEMPORARY =
       List.of(
-          "queues", "batches", "events", "responses", "bodies", "documents", "network", "watchers");
+          "queues",
+          "batches",
+          "events",
+          "responses",
+          "bodies",
+          "documents",
+          "requests",
+          "network",
+          "watchers");
 
   static LongStream seeds() {
     long first = Seed.get();
@@ -50,19 +57,21 @@ final class MixedLoadIT {
   @Timeout(600)
   void serverSurvivesRestartsAndReturnsItsMemory(long seed) {
     String backend = BACKENDS.get(Math.floorMod(seed, 4));
-    int heapMib =
-        (backend.equals("quorum") ? MEMBER_HEAPS_MIB : HEAPS_MIB).get(Math.floorMod(seed, 3));
+    int mib =
+        Math.max(
+            MEMORY_MIB.get(Math.floorMod(seed, 3)), backend.equals("quorum") ? MEMBER_MIB_MIN : 0);
+    int heapMib = Math.min(mib / 2, mib - 96);
     String policy = Math.floorMod(seed + Math.floorDiv(seed, 4), 2) == 0 ? "alarm" : "fair";
     // With the smallest heap, the driver for MariaDB accepts no larger values.
     int valueBytesMax = heapMib == 32 && backend.equals("mariadb") ? 480_000 : 1_500_000;
 
-    try (Server server = start(heapMib, backend, policy)) {
+    try (Server server = start(mib, backend, policy).awaitReady()) {
       try {
         new MixedLoad(server, new Random(seed), heapMib, valueBytesMax).run();
       } catch (AssertionError | RuntimeException e) {
         throw new AssertionError(
             "%s MiB, %s, %s. Repeat with %s -Drowan.memory.histories=1. The log ends with:%n%s"
-                .formatted(heapMib, backend, policy, Seed.option(seed), tail(server)),
+                .formatted(mib, backend, policy, Seed.option(seed), tail(server)),
             e);
       }
 
@@ -84,43 +93,27 @@ final class MixedLoadIT {
     return log.substring(Math.max(0, log.length() - 1_000));
   }
 
-  private static Server start(int heapMib, String backend, String policy) {
-    Path directory = Server.newDirectory("mixed");
-    int port = Ports.free();
-    List<String> flags =
-        new ArrayList<>(
-            List.of(
-                "--listen-client-urls=" + Members.url(port),
-                "--quota-policy=" + policy,
-                // A slow machine must not look like a failed request.
-                "--election-timeout=10000"));
-    String peer = Members.url(Ports.free());
-    flags.addAll(
+  private static Server start(int mib, String backend, String policy) {
+    // A slow machine must not look like a failed request.
+    var flags = new ArrayList<>(List.of("--quota-policy=" + policy, "--election-timeout=10000"));
+    if (backend.equals("quorum")) {
+      int peer = Ports.free();
+      flags.addAll(Members.flags("default", peer, "default=" + Members.url(peer)));
+    }
+    String endpoint =
         switch (backend) {
-          case "postgres" ->
-              List.of(
-                  "--state-dir=" + directory,
-                  "--endpoint=" + PostgresServer.shared().newDatabase());
-          case "mariadb" ->
-              List.of(
-                  "--state-dir=" + directory, "--endpoint=" + MariaDbServer.shared().newDatabase());
-          case "quorum" ->
-              List.of(
-                  "--data-dir=" + directory.resolve("data"),
-                  "--initial-cluster=default=" + peer,
-                  "--listen-peer-urls=" + peer,
-                  "--initial-advertise-peer-urls=" + peer);
-          default -> List.of("--data-dir=" + directory.resolve("data"));
-        });
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                "env", "ROWAN_PROFILE=" + (heapMib == 32 || heapMib == 128 ? "small" : "default")));
-    command.addAll(Launcher.command(List.of("-Xmx" + heapMib + "m"), flags));
-    return new Server(
-        "mixed",
-        ServerProcess.start(command, directory.resolve("log")).awaitReady(),
-        port,
-        directory);
+          case "postgres" -> PostgresServer.shared().newDatabase();
+          case "mariadb" -> MariaDbServer.shared().newDatabase();
+          default -> Rowan.newFile();
+        };
+    return Rowan.startingWithMemory(mib, endpoint, flags.toArray(String[]::new));
+  }
+
+  @Test
+  void memberWithTooLittleMemoryRefusesToStart() {
+    try (Server server = start(128, "quorum", "alarm")) {
+      assertThat(server.process().awaitExit()).isEqualTo(1);
+      assertThat(server.process().log()).contains("a quorum member needs at least 160 MiB");
+    }
   }
 }

@@ -2,21 +2,17 @@ package dev.rowan.it.hostile;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
-import dev.rowan.harness.ServerProcess;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
-import dev.rowan.it.Launcher;
 import dev.rowan.it.ManyKeys;
-import dev.rowan.it.Members;
+import dev.rowan.it.Rowan;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -34,7 +30,9 @@ final class SizingTableIT {
   @Timeout(600)
   void serverHoldsTheKeysAndListsTheObjects(int mib) throws IOException {
     List<Integer> row = row(mib);
-    try (Server server = start(mib);
+    try (Server server =
+            Rowan.startingWithMemory(mib, PostgresServer.shared().newDatabase(), ManyKeys.FLAG)
+                .awaitReady();
         Client client = server.client()) {
       int keysLeft = row.getFirst();
       for (int size = 0; size < OBJECT_BYTES.size(); size++) {
@@ -78,25 +76,5 @@ final class SizingTableIT {
         .map(MatchResult::group)
         .map(Integer::valueOf)
         .toList();
-  }
-
-  private static Server start(int mib) {
-    Path directory = Server.newDirectory("sizing");
-    int port = Ports.free();
-    List<String> command =
-        new ArrayList<>(List.of("env", "ROWAN_PROFILE=" + (mib <= 256 ? "small" : "default")));
-    command.addAll(
-        Launcher.command(
-            List.of("-Xmx" + Math.min(mib / 2, mib - 96) + "m"),
-            List.of(
-                ManyKeys.FLAG,
-                "--state-dir=" + directory,
-                "--endpoint=" + PostgresServer.shared().newDatabase(),
-                "--listen-client-urls=" + Members.url(port))));
-    return new Server(
-        "sizing",
-        ServerProcess.start(command, directory.resolve("log")).awaitReady(),
-        port,
-        directory);
   }
 }

@@ -34,8 +34,10 @@ public enum Account {
   RECENT_VALUES(Kind.LASTING_OFF_HEAP, 0, 0, 1000),
   /** The ring of the failover replay buffer's rows. */
   REPLAY_ROWS(Kind.LASTING_OFF_HEAP, 0, 0, 1000),
-  /** Responses that clients haven't read, and requests that haven't arrived completely. */
-  NETWORK(Kind.TEMPORARY_OFF_HEAP, 0, 0, 1000);
+  /** Requests that are still arriving. Their fragments retain up to twice their size. */
+  REQUESTS(Kind.TEMPORARY_OFF_HEAP, 0, 0, 400),
+  /** Responses that clients haven't read. */
+  NETWORK(Kind.TEMPORARY_OFF_HEAP, 0, 22 << 20, 1000);
 
   /** The limit for queued writes, which is enough for 40 requests of the default maximum size. */
   private static final long QUEUE_BYTES_MAX = 96L << 20;
@@ -74,7 +76,7 @@ public enum Account {
   }
 
   long minBytes(long capacity) {
-    return Math.max(smallestMinBytes, capacity * minShare / 1000);
+    return Math.clamp(smallestMinBytes, capacity * minShare / 1000, capacity);
   }
 
   long maxBytes(long capacity) {

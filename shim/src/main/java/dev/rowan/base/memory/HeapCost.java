@@ -2,7 +2,7 @@ package dev.rowan.base.memory;
 
 import dev.rowan.support.Memory;
 
-/** Conservative estimates of the heap that data needs, which hold for every database. */
+/** Conservative estimates of the heap that data needs, which are valid for every database. */
 public final class HeapCost {
 
   /** The objects of a change in the batch, in the driver and in the index's copied nodes. */

@@ -55,7 +55,12 @@ public final class ResponseQueue {
   }
 
   private long networkRoom() {
-    return pool.free(NETWORK) - pool.max(NETWORK) / 4 - pool.used(RESPONSES);
+    return pool.free(NETWORK) - spareBytes() - pool.used(RESPONSES);
+  }
+
+  /** Returns what large responses leave to requests and small responses. */
+  private long spareBytes() {
+    return pool.max(NETWORK) / 4;
   }
 
   /** Grows a reservation to at least this size, unless the response must wait for that. */
@@ -89,7 +94,7 @@ public final class ResponseQueue {
 
   /** Returns how much clients may leave unread without blocking other responses. */
   public long unreadBytesMax() {
-    return pool.max(NETWORK) * 3 / 4 - bytesOf(waiting.peek());
+    return pool.max(NETWORK) - spareBytes() - bytesOf(waiting.peek());
   }
 
   private long bytesOf(@Nullable Waiter waiter) {

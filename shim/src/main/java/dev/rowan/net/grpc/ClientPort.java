@@ -68,7 +68,7 @@ public final class ClientPort implements AutoCloseable {
   private final ServedMethods methods = new ServedMethods();
   private final HeldConnections held = new HeldConnections();
   private final ConnectionLimit connections;
-  private final ConnectionCuts memory;
+  private final ConnectionCuts cuts;
   private final List<Server> servers = new ArrayList<>();
   private final List<HttpListener> httpListeners = new ArrayList<>();
   private final List<ListenAddress> sockets = new ArrayList<>();
@@ -91,7 +91,7 @@ public final class ClientPort implements AutoCloseable {
       CallTracers tracers,
       HttpHandlers http,
       MemoryPool pool) {
-    this.memory = new ConnectionCuts(pool);
+    this.cuts = new ConnectionCuts(pool);
     this.connections = ConnectionLimit.ofProcess(pool);
     this.config = config;
     this.loops = loops;
@@ -137,7 +137,7 @@ public final class ClientPort implements AutoCloseable {
         .workerEventLoopGroup(loops.group())
         .channelFactory(socket(address)::get)
         .directExecutor()
-        .protocolNegotiator(new Negotiator(setup, memory, config.limits().messageBytesMax()))
+        .protocolNegotiator(new Negotiator(setup, cuts, config.limits().messageBytesMax()))
         .intercept(new ClientVersionCheck())
         .intercept(new ResponseGuard())
         .fallbackHandlerRegistry(methods);

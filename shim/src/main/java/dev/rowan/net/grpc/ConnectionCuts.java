@@ -2,30 +2,22 @@ package dev.rowan.net.grpc;
 
 import dev.rowan.base.memory.Account;
 import dev.rowan.base.memory.MemoryPool;
-import dev.rowan.support.Memory;
 import io.netty.channel.Channel;
 import java.util.Comparator;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToLongFunction;
 
 /**
  * Closes the connections whose memory would otherwise never return to the pool: those of stalled
- * clients if they keep other responses waiting, and those with more calls than fit. A client that
- * reads its responses is never closed for their size. Thread-safe.
+ * clients if they keep other requests or responses waiting, and those with more calls than fit. A
+ * client that reads its responses is never closed for their size. Thread-safe.
  */
 final class ConnectionCuts {
 
-  /**
-   * The limit for all partly received requests. They fragment Netty's buffers, for which the small
-   * profile has no room.
-   */
-  private static final long INCOMPLETE_BYTES_MAX =
-      Memory.isSmallProfile() ? Memory.HEAP_BYTES / 12 : Long.MAX_VALUE;
+  private static final String STALLED = "the client has stalled";
 
   private final MemoryPool pool;
-  private final AtomicLong incompleteBytes = new AtomicLong();
   private final Set<ConnectionMemory> open = ConcurrentHashMap.newKeySet();
   private final Set<ConnectionMemory> stalled = ConcurrentHashMap.newKeySet();
 
@@ -47,16 +39,9 @@ final class ConnectionCuts {
     return memory;
   }
 
-  void addIncomplete(long bytes) {
-    if (bytes != 0) {
-      incompleteBytes.addAndGet(bytes);
-    }
-  }
-
-  /** One request may exceed the limit, provided that all others use at most a quarter of it. */
-  boolean admitsIncomplete(long ownBytes) {
-    long total = incompleteBytes.get();
-    return total <= INCOMPLETE_BYTES_MAX || total - ownBytes <= INCOMPLETE_BYTES_MAX / 4;
+  /** Returns how much the other requests may use while one request overdraws their account. */
+  long otherRequestBytesMax() {
+    return pool.max(Account.REQUESTS) / 4;
   }
 
   void checkCalls() {
@@ -72,8 +57,11 @@ final class ConnectionCuts {
     }
     stalled.add(connection);
     long bytesMax = pool.responses().unreadBytesMax();
-    if (pool.used(Account.NETWORK) > bytesMax) {
-      cutLargest(stalled, ConnectionMemory::bufferedBytes, bytesMax, "the client has stalled");
+    if (pool.used(Account.NETWORK) + pool.used(Account.REQUESTS) > bytesMax) {
+      cutLargest(stalled, ConnectionMemory::bufferedBytes, bytesMax, STALLED);
+    }
+    if (pool.used(Account.REQUESTS) > otherRequestBytesMax()) {
+      cutLargest(stalled, ConnectionMemory::requestBytes, otherRequestBytesMax(), STALLED);
     }
   }
 

@@ -53,6 +53,7 @@ final class ConnectionMemory {
   private final Channel channel;
   private final AtomicBoolean cut = new AtomicBoolean();
   private final Usage calls = new Usage(Account.CALLS);
+  private final Usage requests = new Usage(Account.REQUESTS);
   private final Usage buffers = new Usage(Account.NETWORK);
 
   /** The size of the responses that gRPC has accepted but not yet passed on as frames. */
@@ -115,20 +116,22 @@ final class ConnectionMemory {
     }
   }
 
-  /**
-   * Like {@link #add}, for a request that is still arriving, whose growth is progress too. It is
-   * charged twice, because its fragments retain the larger buffers that they were read into.
-   */
+  /** Like {@link #add}, for a request that is still arriving, whose growth is progress too. */
   void addIncomplete(long more) {
-    transferredBytes += Math.max(0, more);
-    add(2 * more);
-    cuts.addIncomplete(more);
+    transferredBytes += Math.abs(more);
+    if (requests.add(more) && !checking) {
+      scheduleCheck();
+    }
   }
 
   /** Returns whether there is memory to keep receiving a request of which this much has arrived. */
   boolean admitsIncomplete(long ownBytes) {
-    return pool.free(Account.NETWORK) >= 0
-        && (ownBytes < SMALL_REQUEST_BYTES || cuts.admitsIncomplete(ownBytes));
+    if (pool.free(Account.NETWORK) < 0) {
+      return false;
+    }
+    return ownBytes < SMALL_REQUEST_BYTES
+        || pool.free(Account.REQUESTS) >= 0
+        || pool.used(Account.REQUESTS) - ownBytes <= cuts.otherRequestBytesMax();
   }
 
   /**
@@ -162,7 +165,7 @@ final class ConnectionMemory {
   }
 
   private void scheduleCheck() {
-    long expectedBytes = Math.min(buffers.bytes, PROMPT_BYTES);
+    long expectedBytes = Math.min(buffers.bytes + requests.bytes, PROMPT_BYTES);
     checking = !closed && expectedBytes >= STEP_BYTES;
     transferredBytes = 0;
     if (checking) {
@@ -174,8 +177,8 @@ final class ConnectionMemory {
   }
 
   private void check(long expectedBytes) {
-    slowPeriods =
-        transferredBytes < expectedBytes && buffers.bytes >= STEP_BYTES ? slowPeriods + 1 : 0;
+    boolean slow = transferredBytes < expectedBytes && buffers.bytes + requests.bytes >= STEP_BYTES;
+    slowPeriods = slow ? slowPeriods + 1 : 0;
     cuts.setStalled(this, slowPeriods >= SLOW_PERIODS_MAX && !closed && !isCut());
     scheduleCheck();
   }
@@ -192,13 +195,18 @@ final class ConnectionMemory {
     return calls.reported;
   }
 
+  long requestBytes() {
+    return requests.reported;
+  }
+
   long bufferedBytes() {
-    return buffers.reported;
+    return buffers.reported + requests.reported;
   }
 
   void closed() {
     closed = true;
     calls.report(0);
+    requests.report(0);
     buffers.report(0);
   }
 

@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
   private final ConnectionSetup setup;
-  private final ConnectionCuts memory;
+  private final ConnectionCuts cuts;
   private final int messageBytesMax;
 
-  Negotiator(ConnectionSetup setup, ConnectionCuts memory, int messageBytesMax) {
+  Negotiator(ConnectionSetup setup, ConnectionCuts cuts, int messageBytesMax) {
     this.setup = setup;
-    this.memory = memory;
+    this.cuts = cuts;
     this.messageBytesMax = messageBytesMax;
   }
 
@@ -39,7 +39,7 @@ final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator 
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler connection) {
     return InternalProtocolNegotiators.waitUntilActiveHandler(
-        setup.firstHandler(new GrpcConnection(connection, memory, messageBytesMax)),
+        setup.firstHandler(new GrpcConnection(connection, cuts, messageBytesMax)),
         connection.getNegotiationLogger());
   }
 

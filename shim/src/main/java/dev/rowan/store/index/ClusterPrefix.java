@@ -11,8 +11,6 @@ public final class ClusterPrefix {
   /** A key that every Kubernetes cluster has under its prefix. */
   private static final ByteString MARKER = ByteString.copyFromUtf8("namespaces/kube-system");
 
-  private static final ByteString DEFAULT = ByteString.copyFromUtf8("/registry/");
-
   /** The maximum depth of a prefix that can be detected, in path elements. */
   private static final int DEPTH_MAX = 3;
 
@@ -27,7 +25,7 @@ public final class ClusterPrefix {
       }
       end = ResourceName.afterSlash(key, end);
     }
-    return key.startsWith(DEFAULT) ? DEFAULT.size() : 0;
+    return key.startsWith(ResourceName.REGISTRY) ? ResourceName.REGISTRY.size() : 0;
   }
 
   /** Returns whether a range lies within one Kubernetes resource. */

@@ -18,7 +18,7 @@ import java.util.Set;
  * </pre>
  */
 public final class ResourceName {
-  private static final ByteString REGISTRY = ByteString.copyFromUtf8("/registry/");
+  public static final ByteString REGISTRY = ByteString.copyFromUtf8("/registry/");
   private static final ByteString SERVICES = ByteString.copyFromUtf8("services/");
 
   /**

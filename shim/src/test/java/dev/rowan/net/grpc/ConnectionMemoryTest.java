@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.base.memory.Account;
 import dev.rowan.base.memory.MemoryPool;
+import dev.rowan.base.memory.PoolSize;
 import dev.rowan.base.memory.Pools;
 import dev.rowan.base.memory.Reservation;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -131,5 +132,23 @@ class ConnectionMemoryTest {
     large.runPendingTasks();
 
     assertThat(pool.used(Account.NETWORK)).isZero();
+  }
+
+  @Test
+  void stalledRequestIsCutBeforeItLeavesNoRoomForOthers() {
+    var roomy = new MemoryPool(new PoolSize(32 * MIB, 26 * MIB, 0));
+    ConnectionCuts roomyCuts = new ConnectionCuts(roomy);
+    ConnectionMemory stalled = roomyCuts.track(large);
+    ConnectionMemory prompt = roomyCuts.track(small);
+    stalled.addIncomplete(4 * MIB);
+    prompt.addIncomplete(MIB);
+    assertThat(prompt.admitsIncomplete(MIB)).isFalse();
+    prompt.addIncomplete(-MIB);
+
+    pass(() -> {});
+    prompt.addIncomplete(5 * MIB);
+
+    assertThat(large.isOpen()).isFalse();
+    assertThat(prompt.admitsIncomplete(5 * MIB)).isTrue();
   }
 }
