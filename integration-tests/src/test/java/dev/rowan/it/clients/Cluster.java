@@ -36,12 +36,7 @@ final class Cluster implements AutoCloseable {
   private static final Duration READY_MAX = Duration.ofMinutes(3);
 
   private final Server store;
-  private final Path programs =
-      CondaPackages.bin(
-          "kubernetes-" + VERSION,
-          "--no-deps",
-          "kubernetes-server=" + VERSION,
-          "kubernetes-client=" + VERSION);
+  private final Path programs = programs();
   private final KubeApiserver apiserver;
   private @Nullable ServerProcess controllers;
 
@@ -52,6 +47,15 @@ final class Cluster implements AutoCloseable {
   Cluster(Server store, String... flags) throws IOException {
     this.store = store;
     this.apiserver = KubeApiserver.start(GoProgram.KUBE_APISERVER, store, flags);
+  }
+
+  /** Returns the directory with the programs of Kubernetes 1.34. */
+  static Path programs() {
+    return CondaPackages.bin(
+        "kubernetes-" + VERSION,
+        "--no-deps",
+        "kubernetes-server=" + VERSION,
+        "kubernetes-client=" + VERSION);
   }
 
   /** Starts the controllers, and waits until they are running. */

@@ -110,7 +110,10 @@ final class ControlPlaneNode implements AutoCloseable {
     List<String> command =
         new ArrayList<>(
             KubeApiserver.command(
-                GoProgram.KUBE_APISERVER, "https://" + ip + ":2379", directory, port));
+                GoBinaries.path(GoProgram.KUBE_APISERVER),
+                "https://" + ip + ":2379",
+                directory,
+                port));
     command.addAll(
         List.of(
             "--etcd-cafile=" + pki + "etcd/ca.crt",

@@ -34,10 +34,14 @@ public record KubeApiserver(ServerProcess process, Path directory, int port)
 
   /** Starts a kube-apiserver of the given version. */
   static KubeApiserver start(GoProgram version, Server store, String... flags) throws IOException {
+    return start(GoBinaries.path(version), store, flags);
+  }
+
+  static KubeApiserver start(Path program, Server store, String... flags) throws IOException {
     Path directory = prepare(store.directory());
     int port = Ports.free();
     List<String> command =
-        new ArrayList<>(command(version, Members.url(store.port()), directory, port));
+        new ArrayList<>(command(program, Members.url(store.port()), directory, port));
     command.addAll(List.of(flags));
     ServerProcess process = ServerProcess.start(command, directory.resolve("log"));
     return new KubeApiserver(process, directory, port);
@@ -57,10 +61,10 @@ public record KubeApiserver(ServerProcess process, Path directory, int port)
    * Returns the kube-apiserver command line, with the flags that are documented in kubecheck's
    * source.
    */
-  static List<String> command(GoProgram version, String store, Path directory, int port) {
+  static List<String> command(Path program, String store, Path directory, int port) {
     String key = directory.resolve("service-account.key").toString();
     return List.of(
-        GoBinaries.path(version).toString(),
+        program.toString(),
         "--etcd-servers=" + store,
         "--bind-address=127.0.0.1",
         "--secure-port=" + port,
