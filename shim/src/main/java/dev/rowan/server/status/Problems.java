@@ -46,7 +46,7 @@ final class Problems {
   private static final long DISK_FREE_BYTES = 1L << 30;
 
   private static final String FREE_MEMORY =
-      "Delete keys and run etcdctl compact, or give the server more memory.";
+      "Delete keys or revoke leases, and run etcdctl compact, or give the server more memory.";
 
   private final ServerStatus status;
   private final List<Problem> found = new ArrayList<>();
@@ -111,7 +111,7 @@ final class Problems {
       if (alarm.equals(AlarmType.NOSPACE.name()) && isMemoryFuller()) {
         add(
             "The NOSPACE alarm is active, so all puts are refused. The key index has filled its memory.",
-            FREE_MEMORY + " Then run etcdctl alarm disarm.");
+            FREE_MEMORY + " Once the line Memory has fallen below 90%, run etcdctl alarm disarm.");
       } else if (alarm.equals(AlarmType.NOSPACE.name())) {
         add(
             "The NOSPACE alarm is active, so all puts are refused.",
