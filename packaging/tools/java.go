@@ -8,17 +8,19 @@ import (
 
 const home, mainClass = "/opt/rowan", "dev.rowan.cli.Main"
 
-// command returns the command line that starts the server, which is the same as in the
-// distribution's bin/rowan. more contains additional JVM flags, and cluster is the value of
-// ETCD_INITIAL_CLUSTER.
-func command(more []string, cluster string, terminal bool, args []string) []string {
-	// A quorum member loads more classes, so a shared class cache would waste memory on a single
-	// server.
-	kind := "alone"
+// kindOf tells a quorum member from a single server. A member loads more classes, so a shared class
+// cache would waste memory on a single server. cluster is the value of ETCD_INITIAL_CLUSTER.
+func kindOf(cluster string, args []string) string {
 	if cluster != "" || strings.Contains(" "+strings.Join(args, " "), " --initial-cluster") ||
 		hasMember(args, os.Getenv) {
-		kind = "quorum"
+		return "quorum"
 	}
+	return "alone"
+}
+
+// command returns the command line that starts the server, which is the same as in the
+// distribution's bin/rowan. more contains additional JVM flags.
+func command(more []string, kind string, terminal bool, args []string) []string {
 	command := []string{home + "/runtime/bin/java"}
 	if cache := home + "/lib/" + kind + ".aot"; exists(cache) {
 		command = append(command, "-XX:AOTCache="+cache)

@@ -72,15 +72,15 @@ func serve(args []string) error {
 	if err != nil {
 		return err
 	}
-	profile, err := profileFlags(os.Getenv("ROWAN_PROFILE"), javaOpts, remaining)
+	kind := kindOf(os.Getenv("ETCD_INITIAL_CLUSTER"), args)
+	profile, err := profileFlags(kind, os.Getenv("ROWAN_PROFILE"), javaOpts, remaining)
 	if err != nil {
 		return err
 	}
 	if remaining < memory {
 		profile = append(profile, fmt.Sprintf("-XX:MaxRAM=%dm", remaining))
 	}
-	command := command(append(profile, userFlags(javaOpts)...), os.Getenv("ETCD_INITIAL_CLUSTER"),
-		term.IsTerminal(2), args)
+	command := command(append(profile, userFlags(javaOpts)...), kind, term.IsTerminal(2), args)
 	if os.Getenv("MALLOC_ARENA_MAX") == "" {
 		os.Setenv("MALLOC_ARENA_MAX", "2")
 	}

@@ -11,7 +11,8 @@ import (
 )
 
 // These values match those in launch.sh, where they are explained.
-const smallMiB, outsideHeapMiB = 256, 96
+var smallMiB = map[string]int64{"alone": 256, "quorum": 383}
+var outsideHeapMiB = map[string]int64{"alone": 93, "quorum": 141}
 
 var namesCollector = regexp.MustCompile(`-XX:[+-]Use\w+GC\b`)
 var selectsCollector = regexp.MustCompile(`-XX:\+Use\w+GC\b`)
@@ -32,14 +33,14 @@ func userFlags(javaOpts string) []string {
 
 // profileFlags returns the JVM flags for the profile that ROWAN_PROFILE specifies or, if it is
 // unset, for the profile that suits the available memory.
-func profileFlags(profile, javaOpts string, memoryMiB int64) ([]string, error) {
+func profileFlags(kind, profile, javaOpts string, memoryMiB int64) ([]string, error) {
 	if profile != "" && profile != "small" && profile != "default" {
 		return nil, fmt.Errorf("ROWAN_PROFILE must be small or default, not %q", profile)
 	}
-	if profile == "default" || profile == "" && (memoryMiB > smallMiB || namesCollector.MatchString(javaOpts)) {
+	if profile == "default" || profile == "" && (memoryMiB > smallMiB[kind] || namesCollector.MatchString(javaOpts)) {
 		return nil, nil
 	}
-	percent := min(50, max(25, 100-outsideHeapMiB*100/max(1, memoryMiB)))
+	percent := min(50, max(25, 100-outsideHeapMiB[kind]*100/max(1, memoryMiB)))
 	return []string{"@" + home + "/lib/small.options", fmt.Sprint("-XX:MinRAMPercentage=", percent)}, nil
 }
 

@@ -37,19 +37,24 @@ func TestProfileFollowsTheMemoryUnlessItIsChosen(t *testing.T) {
 		memoryMiB         int64
 		want              string
 	}{
-		{"", "", 128, small + "25"},
+		{"", "", 128, small + "28"},
 		{"", "-Xmx90m", 256, small + "50"},
 		{"", "", 257, ""},
 		{"", "-XX:-UseG1GC -XX:+UseZGC", 128, ""},
 		{"default", "", 128, ""},
 		{"small", "", 4096, small + "50"},
 	} {
-		flags, err := profileFlags(c.profile, c.javaOpts, c.memoryMiB)
+		flags, err := profileFlags("alone", c.profile, c.javaOpts, c.memoryMiB)
 		if got := strings.Join(flags, " "); err != nil || got != c.want {
 			t.Errorf("%v: %q, %v", c, got, err)
 		}
 	}
-	if _, err := profileFlags("tiny", "", 128); err == nil || !strings.Contains(err.Error(), "ROWAN_PROFILE") {
+	for memoryMiB, want := range map[int64]string{256: small + "45", 383: small + "50", 384: ""} {
+		if flags, _ := profileFlags("quorum", "", "", memoryMiB); strings.Join(flags, " ") != want {
+			t.Errorf("a member with %d MiB: %q", memoryMiB, flags)
+		}
+	}
+	if _, err := profileFlags("alone", "tiny", "", 128); err == nil || !strings.Contains(err.Error(), "ROWAN_PROFILE") {
 		t.Errorf("an unknown profile gave %v", err)
 	}
 }

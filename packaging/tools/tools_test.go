@@ -53,7 +53,7 @@ func TestAFailureIsTheShells(t *testing.T) {
 }
 
 func TestTheServerIsStartedWithItsOwnFlagsLast(t *testing.T) {
-	got := strings.Join(command([]string{"-Xmx1g", "-Xlog"}, "", true, []string{"--name", "a"}), " ")
+	got := strings.Join(command([]string{"-Xmx1g", "-Xlog"}, "alone", true, []string{"--name", "a"}), " ")
 	want := "/opt/rowan/runtime/bin/java @/opt/rowan/lib/jvm.options -Xmx1g -Xlog" +
 		" -Dorg.sqlite.lib.path=/opt/rowan/lib/native -Djava.library.path=/opt/rowan/lib/native" +
 		" -Drowan.terminal=true -cp /opt/rowan/lib/rowan.jar dev.rowan.cli.Main --name a"

@@ -42,14 +42,17 @@ read_memory() {
   done <"$1/proc/self/cgroup"
 }
 
-# choose_profile: sets $profile from ROWAN_PROFILE or, if that is unset, from $memory.
+# choose_profile: sets $profile from ROWAN_PROFILE or, if that is unset, from $memory. Sets $outside to the MiB that
+# the small profile needs outside the heap. A member needs more, for Raft's classes, threads and buffers.
 choose_profile() {
+  small=256 outside=93
+  if [ $kind = quorum ]; then small=383 outside=141; fi
   profile=${ROWAN_PROFILE:-}
   case $profile in
     small | default) ;;
     '')
       profile=default
-      if [ "$memory" -le 256 ]; then profile=small; fi
+      if [ "$memory" -le $small ]; then profile=small; fi
       # The small profile's flags are tuned for the serial collector.
       for flag in ${ROWAN_JAVA_OPTS:-}; do
         case $flag in -XX:[+-]Use*GC) profile=default ;; esac
@@ -101,9 +104,9 @@ launch() {
   read_memory ''
   choose_profile
   if [ "$profile" = small ]; then
-    # The heap gets half of the memory, unless that leaves less than 96 MiB for the rest of the process. Despite its
+    # The heap gets half of the memory, unless that leaves too little for the rest of the process. Despite its
     # name, MinRAMPercentage sets the maximum heap size on hosts with little memory.
-    percent=$((100 - 96 * 100 / memory))
+    percent=$((100 - outside * 100 / memory))
     percent=$((percent > 50 ? 50 : percent < 25 ? 25 : percent))
     set -- "@${jar%/*}/small.options" -XX:MinRAMPercentage=$percent "$@"
   fi

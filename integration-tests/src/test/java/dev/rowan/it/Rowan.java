@@ -69,10 +69,14 @@ public final class Rowan {
     List<String> command =
         new ArrayList<>(List.of("env", "ROWAN_PROFILE=" + (mib <= 256 ? "small" : "default")));
     command.addAll(
-        Launcher.command(
-            heap(Math.min(mib / 2, mib - 96)), arguments(directory, port, endpoint, flags)));
+        Launcher.command(heap(heapMib(mib)), arguments(directory, port, endpoint, flags)));
     return new Server(
         "rowan-sized", ServerProcess.start(command, directory.resolve("log")), port, directory);
+  }
+
+  /** Returns the heap that the launcher gives a single server. */
+  public static int heapMib(int containerMib) {
+    return Math.min(containerMib / 2, containerMib - 92);
   }
 
   /** Starts a server on a new PostgreSQL database, and waits until it is ready. */

@@ -229,16 +229,15 @@ public final class Server implements AutoCloseable {
   private static MemoryPool memory(ServerConfig config) throws StartException {
     if (config.quorum() != null && Memory.HEAP_BYTES < MEMBER_HEAP_BYTES_MIN) {
       throw new StartException(
-          "a quorum member needs at least 160 MiB of memory, because large values would exhaust "
-              + "this heap of %d MiB. Raise the memory limit, or -Xmx in ROWAN_JAVA_OPTS to 64m"
-                  .formatted(Memory.HEAP_BYTES >> 20));
+          "a quorum member needs more memory, because large values would exhaust this heap of "
+              + (Memory.HEAP_BYTES >> 20)
+              + " MiB. Give it 256 MiB, or at least -Xmx64m in ROWAN_JAVA_OPTS");
     }
     long features =
-        Stream.of(config.quorum(), config.backup(), config.store().history())
-            .filter(Objects::nonNull)
-            .count();
+        Stream.of(config.backup(), config.store().history()).filter(Objects::nonNull).count();
     int drivers = config.endpoint() instanceof Endpoint.Server ? 1 : 0;
-    return new MemoryPool(PoolSize.ofProcess((int) features + drivers));
+    int raft = config.quorum() == null ? 0 : PoolSize.FEATURES_OF_A_QUORUM;
+    return new MemoryPool(PoolSize.ofProcess((int) features + drivers + raft));
   }
 
   private Mode mode(ServerConfig config, @Nullable QuorumConfig quorum) {

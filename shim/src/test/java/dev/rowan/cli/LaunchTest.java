@@ -109,7 +109,7 @@ final class LaunchTest {
 
   @ParameterizedTest
   @CsvSource({
-    "'', '', 128, @options @lib/small.options -XX:MinRAMPercentage=25",
+    "'', '', 128, @options @lib/small.options -XX:MinRAMPercentage=28",
     "'', -Xmx90m, 256, @options @lib/small.options -XX:MinRAMPercentage=50 -Xmx90m",
     "'', '', 257, @options",
     "'', -XX:-UseG1GC -XX:+UseZGC, 128, @options -XX:-UseG1GC -XX:-UseSerialGC -XX:-UseG1GC -XX:+UseZGC",
@@ -136,6 +136,17 @@ final class LaunchTest {
             .output();
 
     assertThat(output.replaceFirst("-Drowan.terminal.*", "").strip()).isEqualTo(printed);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"256, -XX:MinRAMPercentage=45", "383, -XX:MinRAMPercentage=50", "384, @options"})
+  void memberLeavesMoreMemoryOutsideTheHeap(int mib, String lastFlag) {
+    String script =
+        ". src/main/launcher/launch.sh; read_memory() { memory=$0; };"
+            + " unset ROWAN_PROFILE ROWAN_JAVA_OPTS; launch echo options lib/jar native sqlite cache";
+
+    assertThat(Exec.output("sh", "-euc", script, Integer.toString(mib), "--initial-cluster=a"))
+        .contains(lastFlag + " -Drowan.terminal");
   }
 
   /** A class cache that doesn't exist makes the JVM log an error. */

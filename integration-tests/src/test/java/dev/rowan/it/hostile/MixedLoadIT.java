@@ -32,7 +32,7 @@ final class MixedLoadIT {
   private static final List<Integer> MEMORY_MIB = List.of(128, 256, 512);
 
   /** A member refuses to start with 128 MiB, so it gets the smallest heap that it accepts. */
-  private static final int MEMBER_MIB_MIN = 160;
+  private static final int MEMBER_MIB_MIN = 156;
 
   private static final List<String> BACKENDS = List.of("sqlite", "postgres", "mariadb", "quorum");
   private static final List<String> TEMPORARY =
@@ -60,10 +60,10 @@ final class MixedLoadIT {
     int mib =
         Math.max(
             MEMORY_MIB.get(Math.floorMod(seed, 3)), backend.equals("quorum") ? MEMBER_MIB_MIN : 0);
-    int heapMib = Math.min(mib / 2, mib - 96);
+    int heapMib = Rowan.heapMib(mib);
     String policy = Math.floorMod(seed + Math.floorDiv(seed, 4), 2) == 0 ? "alarm" : "fair";
     // With the smallest heap, the driver for MariaDB accepts no larger values.
-    int valueBytesMax = heapMib == 32 && backend.equals("mariadb") ? 480_000 : 1_500_000;
+    int valueBytesMax = mib == 128 && backend.equals("mariadb") ? 480_000 : 1_500_000;
 
     try (Server server = start(mib, backend, policy).awaitReady()) {
       try {
@@ -113,7 +113,7 @@ final class MixedLoadIT {
   void memberWithTooLittleMemoryRefusesToStart() {
     try (Server server = start(128, "quorum", "alarm")) {
       assertThat(server.process().awaitExit()).isEqualTo(1);
-      assertThat(server.process().log()).contains("a quorum member needs at least 160 MiB");
+      assertThat(server.process().log()).contains("a quorum member needs more memory");
     }
   }
 }

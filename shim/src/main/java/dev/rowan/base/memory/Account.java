@@ -37,7 +37,7 @@ public enum Account {
   /** Requests that are still arriving. Their fragments retain up to twice their size. */
   REQUESTS(Kind.TEMPORARY_OFF_HEAP, 0, 0, 400),
   /** Responses that clients haven't read. */
-  NETWORK(Kind.TEMPORARY_OFF_HEAP, 0, 22 << 20, 1000);
+  NETWORK(Kind.TEMPORARY_OFF_HEAP, 0, 18 << 20, 1000);
 
   /** The limit for queued writes, which is enough for 40 requests of the default maximum size. */
   private static final long QUEUE_BYTES_MAX = 96L << 20;

@@ -23,22 +23,32 @@ public record PoolSize(long heapBytes, long offHeapBytes, long cacheBytes) {
   /** The heap for the objects and buffers of each feature. */
   private static final long FEATURE_BYTES = 4L << 20;
 
+  /** A member keeps its recent batches, Raft's newest files, and copies of entries in transit. */
+  public static final int FEATURES_OF_A_QUORUM = 5;
+
   /** The accounts' smallest minimums, and an index of 25,000 keys. */
   private static final long HEAP_BYTES_MIN = 14L << 20;
 
-  private static final long NETWORK_BYTES_MIN = 24L << 20;
+  /** The server's own objects, the young generation, and the copies of one large value. */
+  private static final long SMALL_OWN_HEAP_BYTES_MIN = 16L << 20;
+
+  private static final long NETWORK_BYTES_MIN = 20L << 20;
 
   /**
    * Returns the size for a server that has the JVM to itself.
    *
-   * @param features how many of these it uses: a quorum, a backup, a history, a database server
+   * @param features how many of these it uses: a backup, a history, a database server. A quorum
+   *     counts as {@link #FEATURES_OF_A_QUORUM}
    */
   public static PoolSize ofProcess(int features) {
     return of(Memory.HEAP_BYTES, Memory.isSmallProfile(), features);
   }
 
   static PoolSize of(long heap, boolean smallProfile, int features) {
-    long ownHeap = smallProfile ? (10L << 20) + heap / 16 : (16L << 20) + heap / 8;
+    long ownHeap =
+        smallProfile
+            ? Math.max(SMALL_OWN_HEAP_BYTES_MIN, (10L << 20) + heap / 16)
+            : (16L << 20) + heap / 8;
     long ownOffHeap = smallProfile ? 64L << 20 : (96L << 20) + heap / 16;
     long cache =
         smallProfile

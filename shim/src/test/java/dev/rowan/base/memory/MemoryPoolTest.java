@@ -18,7 +18,7 @@ final class MemoryPoolTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"128, 0", "128, 4", "192, 1", "256, 4", "384, 0", "512, 4", "8192, 0"})
+  @CsvSource({"128, 0", "128, 4", "192, 1", "256, 7", "384, 0", "512, 4", "8192, 0"})
   void accountsThatTakeAllTheyCanStayWithinThePool(long containerMib, int features) {
     MemoryPool sized = Pools.ofContainer(containerMib, features);
     sized.set(Account.INDEX, sized.indexBytesMax());
@@ -65,7 +65,7 @@ final class MemoryPoolTest {
 
   /** A key of 36 bytes takes 120, and is charged 140. */
   @ParameterizedTest
-  @CsvSource({"256, 0", "256, 1", "384, 1", "512, 0", "512, 3", "1024, 3"})
+  @CsvSource({"256, 0", "256, 1", "384, 1", "512, 0", "512, 5", "1024, 7"})
   void keysThatTakeHalfOfTheHeapFit(long containerMib, int features) {
     long keys = (containerMib << 20) / 4 / 120;
 

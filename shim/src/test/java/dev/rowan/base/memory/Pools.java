@@ -31,9 +31,9 @@ public final class Pools {
     return leaving(of(256, 64), account, bytes);
   }
 
-  /** Returns the pool of a server that has half of this container as its heap, or 32 of 128 MiB. */
+  /** Returns the pool of a server that has half of this container as its heap, or 36 of 128 MiB. */
   public static MemoryPool ofContainer(long mib, int features) {
-    long heapMib = mib <= 256 ? Math.min(mib / 2, mib - 96) : mib / 2;
+    long heapMib = mib <= 256 ? Math.min(mib / 2, mib - 92) : mib / 2;
     return new MemoryPool(PoolSize.of(heapMib << 20, mib <= 256, features));
   }
 }

@@ -136,7 +136,7 @@ class ConnectionMemoryTest {
 
   @Test
   void stalledRequestIsCutBeforeItLeavesNoRoomForOthers() {
-    var roomy = new MemoryPool(new PoolSize(32 * MIB, 26 * MIB, 0));
+    var roomy = new MemoryPool(new PoolSize(32 * MIB, 22 * MIB, 0));
     ConnectionCuts roomyCuts = new ConnectionCuts(roomy);
     ConnectionMemory stalled = roomyCuts.track(large);
     ConnectionMemory prompt = roomyCuts.track(small);
