@@ -49,9 +49,6 @@
  * so a call that fails before the confirmation was not executed. If it fails later, its outcome is
  * unknown.
  *
- * <p><b>Older versions.</b> Members that run version 0.1 can belong to the same quorum. As
- * followers, they stream proposals to the leader, which accepts them ({@code ProposalStreams}).
- *
  * <p><b>Threads.</b> {@code PeerThreads} creates this module's threads. Ratis names its own threads
  * after the member's id.
  */

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,7 @@ public final class InstanceCluster implements Cluster {
   private final Supplier<List<String>> clientUrls;
   private volatile @Nullable Instances instances;
   private @Nullable Failover failover;
+  private Consumer<Throwable> fatal = _ -> {};
 
   /** The registered instances that were not alive at the last heartbeat. */
   private volatile Set<Long> absent = Set.of();
@@ -90,6 +92,12 @@ public final class InstanceCluster implements Cluster {
     SharedLog shared = log instanceof SharedLog others ? others : null;
     memberId = Identity.memberId(log.head().clusterId(), shared != null ? name + nameSuffix : name);
     instances = Instances.join(shared, memberId, name, clientUrls, clock);
+    try {
+      instances().checkVersions();
+    } catch (LogException e) {
+      leave();
+      throw e;
+    }
   }
 
   /**
@@ -97,8 +105,10 @@ public final class InstanceCluster implements Cluster {
    * Must be called after {@link #join}. This method blocks.
    */
   Failover bind(RewindableLog log, StoreConfig config, Host host) throws LogException {
+    fatal = host.failed();
     failover =
-        new Failover(log, config.failover(), instances(), host.memory(), config.history() != null);
+        new Failover(
+            log, config.failover(), instances().id(), host.memory(), config.history() != null);
     return failover;
   }
 
@@ -138,6 +148,11 @@ public final class InstanceCluster implements Cluster {
   private void sendHeartbeat(CommandQueue sequencer) {
     if (instances().tryAnnounce() && failover != null) {
       updateRegistrations(failover.registered(), sequencer);
+    }
+    try {
+      instances().checkVersions();
+    } catch (LogException e) {
+      fatal.accept(e);
     }
   }
 

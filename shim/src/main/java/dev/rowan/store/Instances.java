@@ -4,7 +4,6 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.SharedLog;
-import dev.rowan.store.failover.Failover;
 import dev.rowan.store.host.Clock;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -25,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * safe to run on two instances. If the leader doesn't revoke or prune, the other instances do so
  * after a delay.
  */
-final class Instances implements Failover.Peers {
+final class Instances {
   /**
    * The interval between an instance's heartbeats. Each heartbeat also fetches the list of live
    * instances.
@@ -35,18 +34,12 @@ final class Instances implements Failover.Peers {
   private static final Logger log = LoggerFactory.getLogger(Instances.class);
 
   /**
-   * The upper bits of every instance id. They distinguish this version from earlier versions of
-   * Rowan, whose instances use entirely random ids and don't register themselves.
+   * The upper bits of every instance id. Versions with entirely random ids neither register
+   * themselves nor read renewal notices, so they must not share the database.
    */
   private static final long ID_PREFIX = 0x526f77L;
 
   private static final int ID_RANDOM_BITS = 40;
-
-  /**
-   * How long an instance of an earlier Rowan version is remembered after it was last seen. Such an
-   * instance may only be suspended, and could resume.
-   */
-  private static final Duration EARLIER_VERSION_REMEMBERED = Duration.ofHours(1);
 
   private final @Nullable SharedLog revisionLog;
   private final long id =
@@ -67,9 +60,6 @@ final class Instances implements Failover.Peers {
   /** The error of the last completed heartbeat, or null if it succeeded. */
   @GuardedBy("this")
   private @Nullable LogException failure;
-
-  /** The time at which an instance of an earlier version was last seen alive. */
-  private volatile long earlierVersionNanos;
 
   private volatile long announcedNanos;
 
@@ -93,7 +83,6 @@ final class Instances implements Failover.Peers {
       Clock clock) {
     this.clock = clock;
     announcedNanos = clock.nanoTime();
-    earlierVersionNanos = announcedNanos - EARLIER_VERSION_REMEMBERED.toNanos();
     this.revisionLog = revisionLog;
     this.memberId = memberId;
     this.name = name;
@@ -159,9 +148,6 @@ final class Instances implements Failover.Peers {
       failure = null;
       announcedNanos = clock.nanoTime();
       stalled = false;
-      if (hasEarlierVersion()) {
-        earlierVersionNanos = announcedNanos;
-      }
     } catch (LogException e) {
       failure = e;
       // A full disk doesn't count as a stall, because clients must still be able to reach the
@@ -203,20 +189,22 @@ final class Instances implements Failover.Peers {
     return stalled;
   }
 
-  @Override
-  public long id() {
+  long id() {
     return id;
   }
 
-  @Override
-  public boolean hasEarlierVersion() {
-    return liveInstances.stream()
-        .anyMatch(instance -> instance.id() >>> ID_RANDOM_BITS != ID_PREFIX);
-  }
-
-  @Override
-  public boolean mayHaveEarlierVersion() {
-    return clock.nanoTime() - earlierVersionNanos < EARLIER_VERSION_REMEMBERED.toNanos();
+  /** Fails if a live instance runs a version that can't share the database with this one. */
+  void checkVersions() throws LogException {
+    for (InstanceRow instance : liveInstances) {
+      if (instance.id() >>> ID_RANDOM_BITS != ID_PREFIX) {
+        throw new LogException.Corrupt(
+            ("the instance \"%s\" runs a version of Rowan that is too old to share the database "
+                    + "with this one. Upgrade all instances to 0.2 first, or stop them all and "
+                    + "start this version")
+                .formatted(instance.name()),
+            null);
+      }
+    }
   }
 
   /**

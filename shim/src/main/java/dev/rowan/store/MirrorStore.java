@@ -180,11 +180,6 @@ public final class MirrorStore {
     }
   }
 
-  /** Returns whether an instance of an earlier version of Rowan may be using the same database. */
-  public boolean mayShareWithEarlierVersion() {
-    return parts.failover != null && parts.failover.mayShareWithEarlierVersion();
-  }
-
   /**
    * Sets or removes the mirror marker, which makes older versions of Rowan reject the store. This
    * method blocks.

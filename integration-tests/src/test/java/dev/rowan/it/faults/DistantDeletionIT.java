@@ -1,15 +1,9 @@
 package dev.rowan.it.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.dialects.DatabaseLog;
-import dev.rowan.dialects.InstanceRow;
-import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.SharedLog;
-import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
@@ -22,7 +16,6 @@ import dev.rowan.it.Server;
 import dev.rowan.it.SlowLink;
 import dev.rowan.it.WatchSession;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
-import dev.rowan.proto.etcdserverpb.MemberListRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
@@ -118,30 +111,6 @@ final class DistantDeletionIT {
       assertThat(mirrors).allMatch(each -> !each.process().log().contains("the source again"));
       var _ = Embedded.output("switch", "--observe=0s", "--endpoints=127.0.0.1:" + port);
       assertThat(reader.kv().range(all).getCount()).isOne();
-    }
-  }
-
-  /** The {@code --force} of such an instance would report that no acknowledged write is missing. */
-  @Test
-  void writesWaitForTheMirrorWhileAnEarlierVersionSharesTheDatabase() throws LogException {
-    var endpoint = Endpoint.parse(follow("postgres"), Server.newDirectory("earlier"));
-    try (DatabaseLog log = endpoint.open(true)) {
-      var _ = ((SharedLog) log).announce(new InstanceRow(1, 1, "earlier", List.of()));
-    }
-    await().until(() -> mirrors.stream().allMatch(each -> memberCount(each) == 3));
-    var put = PutRequest.newBuilder().setKey(key(0)).build();
-
-    try (Client client = mirrors.getFirst().client()) {
-      deleteAllOverSlowLink(1);
-
-      assertThatThrownBy(() -> client.kv().put(put)).hasMessageContaining("request timed out");
-    }
-    assertThat(Scrape.of(mirrors.getFirst().port()).value("rowan_follow_incomplete")).isZero();
-  }
-
-  private static int memberCount(Server server) {
-    try (Client client = server.client()) {
-      return client.cluster().memberList(MemberListRequest.getDefaultInstance()).getMembersCount();
     }
   }
 

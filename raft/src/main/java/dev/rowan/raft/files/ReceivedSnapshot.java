@@ -33,16 +33,14 @@ public record ReceivedSnapshot(Path file, LogPosition position) {
    * Renames a received file so that it is found at the next startup.
    *
    * @param received a file that has already been synced to disk
-   * @param members the membership at the snapshot's position, or null if it is unknown
+   * @param members the membership at the snapshot's position
    */
-  static ReceivedSnapshot persist(
-      Path received, LogPosition position, @Nullable LogEntryProto members) throws IOException {
+  static ReceivedSnapshot persist(Path received, LogPosition position, LogEntryProto members)
+      throws IOException {
     String name = String.format(Locale.ROOT, "received-%s-%s", position.term(), position.index());
     Path kept = received.resolveSibling(name);
-    if (members != null) {
-      DurableFiles.write(
-          received.resolveSibling(name + MEMBERS), members.toByteString().asReadOnlyByteBuffer());
-    }
+    DurableFiles.write(
+        received.resolveSibling(name + MEMBERS), members.toByteString().asReadOnlyByteBuffer());
     Files.move(received, kept, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     ReceivedSnapshot state = new ReceivedSnapshot(kept, position);
     boolean durable = false;

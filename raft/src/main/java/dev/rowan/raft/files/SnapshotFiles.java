@@ -32,7 +32,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -141,11 +140,8 @@ public final class SnapshotFiles implements AutoCloseable {
    */
   public record Opened(LogPosition position, Payload reply) {}
 
-  /**
-   * A snapshot from the leader, with the membership at its position. The membership is null if the
-   * leader runs an older version.
-   */
-  public record Fetched(ReceivedSnapshot state, @Nullable LogEntryProto members) {}
+  /** A snapshot from the leader, with the membership at its position. */
+  public record Fetched(ReceivedSnapshot state, LogEntryProto members) {}
 
   /**
    * Writes a snapshot for a member. A repeated request, for example after that member restarts,
@@ -292,14 +288,13 @@ public final class SnapshotFiles implements AutoCloseable {
   }
 
   /** The leader's reply to a request for a snapshot. */
-  private record Offered(
-      long number, LogPosition position, long size, @Nullable LogEntryProto members) {
+  private record Offered(long number, LogPosition position, long size, LogEntryProto members) {
     static Offered read(ByteBuf body) {
       return new Offered(
           body.readLong(),
           new LogPosition(body.readLong(), body.readLong()),
           body.readLong(),
-          body.isReadable() ? Payload.parse(body, LogEntryProto.parser()) : null);
+          Payload.parse(body, LogEntryProto.parser()));
     }
   }
 
@@ -335,12 +330,9 @@ public final class SnapshotFiles implements AutoCloseable {
     }
     machine.checkSuccessor(file);
     measures.observer().received(System.nanoTime() - startNanos, synced);
-    LogEntryProto members = opened.members;
-    if (members != null) {
-      // Use the snapshot's index, so that this membership supersedes any uncommitted membership
-      // entries in the old log.
-      members = members.toBuilder().setIndex(opened.position.index()).build();
-    }
+    // Use the snapshot's index, so that this membership supersedes any uncommitted membership
+    // entries in the old log.
+    LogEntryProto members = opened.members.toBuilder().setIndex(opened.position.index()).build();
     return new Fetched(ReceivedSnapshot.persist(file, opened.position, members), members);
   }
 

@@ -118,10 +118,7 @@ final class EarlyElection {
     return agreed ? entries() : HAS_LEADER;
   }
 
-  /**
-   * Returns the number of entries appended since the quorum was created. Members running version
-   * 0.1 report {@code max(0, entries - 1)} instead.
-   */
+  /** Returns the number of entries appended since the quorum was created. */
   private long entries() {
     return leadership.last().index() + 1;
   }

@@ -1,8 +1,9 @@
 package dev.rowan.raft.member;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 import dev.rowan.raft.PeerCalls;
-import dev.rowan.raft.files.EntryHeader;
 import dev.rowan.raft.files.SnapshotFiles;
 import dev.rowan.raft.ratis.Members;
 import dev.rowan.raft.ratis.Ratis;
@@ -12,14 +13,9 @@ import dev.rowan.raft.transport.Payload;
 import dev.rowan.raft.transport.PeerError;
 import dev.rowan.raft.transport.PeerService;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Handles calls from other members while this member is running. Called by the Raft thread, except
@@ -27,10 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class MemberService implements PeerService {
   private final long clusterId;
-  private final Executor ratisThread;
   private final Ratis ratis;
   private final RatisState leadership;
-  private final ProposalStreams streams;
   private final ReadIndex reads;
   private final SnapshotFiles snapshots;
   private final EarlyElection earlyElection;
@@ -42,28 +36,23 @@ final class MemberService implements PeerService {
       Ratis.Dependencies around,
       Ratis ratis,
       RatisState leadership,
-      ProposalStreams streams,
       ReadIndex reads,
       EarlyElection earlyElection,
       PeerCalls application)
       throws IOException {
     admission = new Admission(around, leadership, ratis);
     clusterId = around.config().clusterId();
-    ratisThread = around.threads().ratis();
     snapshots = around.snapshots();
     this.ratis = ratis;
     this.leadership = leadership;
-    this.streams = streams;
     this.reads = reads;
     this.earlyElection = earlyElection;
     this.application = application;
   }
 
   @Override
-  public @Nullable CompletableFuture<Payload> call(
-      byte kind, long from, ByteBuf body, Rejection rejection) throws IOException {
-    // Accept MEMBER calls even from removed members, because older versions use that call to find
-    // out that they have been removed.
+  public CompletableFuture<Payload> call(byte kind, long from, ByteBuf body) throws IOException {
+    // Anyone may ask for this member's identity, or whether it is still a member itself.
     if (kind != Frame.DISCOVER && kind != Frame.MEMBER) {
       admission.check(from);
     }
@@ -73,9 +62,10 @@ final class MemberService implements PeerService {
         leaderContactNanos = System.nanoTime();
         yield ratis.handleMessage(kind, from, body);
       }
-      case Frame.STREAM -> stream(body.readLong(), body.readLong(), body.readLong(), rejection);
-      case Frame.PROPOSE -> propose(ByteBuffer.wrap(ByteBufUtil.getBytes(body)), rejection);
-      case Frame.READ_INDEX -> reads.indexAsLeader(reader(from, body)).thenApply(Payload::ofLongs);
+      case Frame.READ_INDEX ->
+          reads
+              .indexAsLeader(new ReadRound.Reader(from, body.readLong()))
+              .thenApply(Payload::ofLongs);
       case Frame.CONFIRM -> completedWith(reads.confirm(body.readLong(), from));
       case Frame.PING -> CompletableFuture.completedFuture(Payload.EMPTY);
       // Confirm leadership first, because a deposed leader's member list may be outdated.
@@ -98,16 +88,9 @@ final class MemberService implements PeerService {
     };
   }
 
-  /** Parses a read index request. Members running version 0.1 don't send their term. */
-  private static ReadRound.Reader reader(long from, ByteBuf body) {
-    return body.isReadable()
-        ? new ReadRound.Reader(from, body.readLong())
-        : ReadRound.Reader.UNKNOWN;
-  }
-
   private Payload withMembers(SnapshotFiles.Opened opened) {
-    LogEntryProto members = ratis.membersAt(opened.position().index());
-    return members == null ? opened.reply() : opened.reply().then(Payload.of(members));
+    LogEntryProto members = requireNonNull(ratis.membersAt(opened.position().index()));
+    return opened.reply().then(Payload.of(members));
   }
 
   /**
@@ -124,25 +107,6 @@ final class MemberService implements PeerService {
 
   private static CompletableFuture<Payload> completedWith(long value) {
     return CompletableFuture.completedFuture(Payload.ofLongs(value));
-  }
-
-  private @Nullable CompletableFuture<Payload> stream(
-      long session, long term, long firstSequence, Rejection rejection) {
-    return oneWay(() -> streams.begin(session, term, firstSequence), rejection);
-  }
-
-  private @Nullable CompletableFuture<Payload> propose(ByteBuffer bytes, Rejection rejection) {
-    EntryHeader header = EntryHeader.readFrom(bytes);
-    return oneWay(() -> streams.accept(header, EntryHeader.rest(bytes)), rejection);
-  }
-
-  private @Nullable CompletableFuture<Payload> oneWay(BooleanSupplier taken, Rejection rejection) {
-    ratisThread.execute(() -> {
-      if (!taken.getAsBoolean()) {
-        rejection.send();
-      }
-    });
-    return null;
   }
 
   private Payload describe() throws PeerError {

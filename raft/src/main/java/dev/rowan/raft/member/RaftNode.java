@@ -138,9 +138,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
     earlyElection = new EarlyElection(config, leadership, ratis, links, threads, measures);
     removal = new RemovalCheck(config, leadership, ratis, links, this::removed);
     leaderless = new LeaderlessWarning(config.timing().election(), leadership, ratis.votes());
-    ProposalStreams streams = new ProposalStreams(intake);
-    service =
-        new MemberService(around, ratis, leadership, streams, reads, earlyElection, application);
+    service = new MemberService(around, ratis, leadership, reads, earlyElection, application);
     directory.begun();
   }
 

@@ -348,8 +348,8 @@ final class Appender extends LogAppenderBase {
 
   /**
    * Returns the highest index that a heartbeat response shows to be on the other member's disk. The
-   * result is capped at {@code index}, which that member has at least in memory. Version 0.1
-   * reports only its commit index, which is a safe lower bound.
+   * result is capped at {@code index}, which that member has at least in memory. While it is still
+   * syncing, it reports only its commit index, which is a safe lower bound.
    */
   private static long durableIndex(long index, AppendEntriesReplyProto reply) {
     return Math.min(index, Math.max(reply.getMatchIndex(), reply.getFollowerCommit()));

@@ -10,7 +10,6 @@ import dev.rowan.raft.transport.PeerLinks;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -110,7 +109,7 @@ final class SnapshotOffers {
     } else if (appends.idle()) {
       // Install only when idle, because Ratis would drop the writes that are still waiting for the
       // disk.
-      return install(copy, offer.getLastRaftConfigurationLogEntryProto(), bare);
+      return install(copy, bare);
     }
     return reply;
   }
@@ -182,18 +181,11 @@ final class SnapshotOffers {
     }
   }
 
-  /**
-   * Replaces the log with a snapshot.
-   *
-   * @param offered the leader's latest membership. It is used for snapshots from version 0.1, which
-   *     contain no membership
-   */
+  /** Replaces the log with a snapshot. */
   private InstallSnapshotReplyProto install(
-      SnapshotFiles.Fetched copy, LogEntryProto offered, InstallSnapshotRequestProto offer)
-      throws IOException {
+      SnapshotFiles.Fetched copy, InstallSnapshotRequestProto offer) throws IOException {
     long index = copy.state().position().index();
-    LogEntryProto members =
-        Objects.requireNonNullElse(copy.members(), offered).toBuilder().setIndex(index).build();
+    LogEntryProto members = copy.members();
     files.saveMembers(members);
     // Truncate the conflicting log, because Ratis would keep a log file that extends past the
     // snapshot's index.

@@ -13,7 +13,7 @@ public final class Frame {
   /**
    * The first frame on a connection. It contains the magic number, three ids (cluster, caller and
    * called member), and the term of the caller's last forced recovery. The reply contains the
-   * called member's entry size limit. Older versions send neither the term nor the limit.
+   * called member's entry size limit.
    */
   static final byte HELLO = 1;
 
@@ -22,22 +22,14 @@ public final class Frame {
   public static final byte SNAPSHOT_NOTICE = 4;
   public static final byte ELECT = 5;
 
-  /** Starts a stream of proposals. A one-way frame that only older versions send. */
-  public static final byte STREAM = 6;
+  // Kinds 6, 7, 10 and 22 were in use once, and must not get a new meaning.
 
-  /** Carries a header and a proposal. A one-way frame that only older versions send. */
-  public static final byte PROPOSE = 7;
-
-  /**
-   * Requests the read index from the leader. The body is the caller's term; version 0.1 sends none.
-   */
+  /** Requests the read index from the leader. The body is the caller's term. */
   public static final byte READ_INDEX = 8;
 
   /** Asks whether the called member is still in the given term, with the caller as its leader. */
   public static final byte CONFIRM = 9;
 
-  // Kind 10 is reserved, because older versions use it to request a membership change. They retry
-  // the request if it is refused.
   public static final byte PING = 11;
   public static final byte SNAPSHOT_OPEN = 12;
   public static final byte SNAPSHOT_READ = 13;
@@ -67,12 +59,6 @@ public final class Frame {
   static final byte ERROR = 21;
 
   /**
-   * Rejects the remaining proposals of a stream, which the frame's call id identifies. A one-way
-   * frame that is sent only to older versions.
-   */
-  static final byte REFUSED = 22;
-
-  /**
    * One part of a reply that doesn't fit into a single frame. More parts follow, and the last one
    * is sent as a REPLY.
    */
@@ -80,8 +66,7 @@ public final class Frame {
 
   /**
    * Asks the caller to open a reverse connection, because the called member can't dial the caller.
-   * A one-way frame whose body says whether the connection is for small or large messages. Older
-   * versions ignore it, because its call id is 0, which matches no call.
+   * A one-way frame whose body says whether the connection is for small or large messages.
    */
   static final byte UNREACHED = 24;
 
@@ -90,6 +75,13 @@ public final class Frame {
    * number.
    */
   public static final long MAGIC = 0x524F_5741_4E52_0001L;
+
+  /**
+   * The reason for refusing a member whose HELLO lacks the term, or whose reply lacks the limit.
+   */
+  static final String TOO_OLD =
+      "one of the two members runs a version of Rowan that is too old for the other. Upgrade all "
+          + "members to 0.2 first, or stop them all and start the new version";
 
   private static final int HEAD_BYTES = 1 + Long.BYTES;
 

@@ -135,31 +135,25 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
       }
       return;
     }
-    answer(context, call, handle(context, kind, call, frame));
+    answer(context, call, handle(kind, frame));
   }
 
-  private void answer(
-      ChannelHandlerContext context, long call, @Nullable CompletableFuture<Payload> reply) {
-    if (reply != null) {
-      var _ =
-          reply.whenComplete((body, thrown) -> {
-            if (thrown != null) {
-              send(context, Frame.ERROR, call, PeerError.of(thrown).payload());
-            } else if (body.size() > Frame.bodyBytesMax(shared.frameBytesMax())) {
-              sendInParts(context, call, body);
-            } else {
-              send(context, Frame.REPLY, call, body);
-            }
-          });
-    }
+  private void answer(ChannelHandlerContext context, long call, CompletableFuture<Payload> reply) {
+    var _ =
+        reply.whenComplete((body, thrown) -> {
+          if (thrown != null) {
+            send(context, Frame.ERROR, call, PeerError.of(thrown).payload());
+          } else if (body.size() > Frame.bodyBytesMax(shared.frameBytesMax())) {
+            sendInParts(context, call, body);
+          } else {
+            send(context, Frame.REPLY, call, body);
+          }
+        });
   }
 
-  private @Nullable CompletableFuture<Payload> handle(
-      ChannelHandlerContext context, byte kind, long call, ByteBuf body) {
+  private CompletableFuture<Payload> handle(byte kind, ByteBuf body) {
     try {
-      return shared
-          .service()
-          .call(kind, from, body, () -> send(context, Frame.REFUSED, call, Payload.EMPTY));
+      return shared.service().call(kind, from, body);
     } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
       recordReceiveFailure();
       return CompletableFuture.failedFuture(e);
@@ -179,7 +173,7 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
     if (kind == Frame.DISCOVER
         && body.readableBytes() >= Long.BYTES
         && body.readLong() == Frame.MAGIC) {
-      answer(context, call, handle(context, kind, call, body));
+      answer(context, call, handle(kind, body));
       return;
     }
     boolean callsBack = kind == Frame.CALL_BACK && expected == 0;
@@ -211,10 +205,12 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
           call,
           "refused a member without TLS",
           "all members' peer URLs require TLS, but this connection doesn't use it");
+    } else if (!body.isReadable()) {
+      reject(context, call, "refused a member with an old version", Frame.TOO_OLD);
     } else if (!callsBack) {
       from = caller;
       peerMeasures = shared.measures().of(caller);
-      shared.links().onHello(caller, body.readableBytes() >= Long.BYTES ? body.readLong() : 0);
+      shared.links().onHello(caller, body.readLong());
       send(context, Frame.REPLY, call, Payload.ofLongs(shared.config().limits().entryBytesMax()));
     } else if (!shared
         .links()

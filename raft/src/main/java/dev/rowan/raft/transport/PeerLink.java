@@ -105,14 +105,15 @@ public final class PeerLink implements AutoCloseable {
    * Sends the HELLO frame.
    *
    * @param atMost the time limit for the other member to confirm its identity
-   * @param entryBytesMax receives the other member's entry size limit, if it sends one
+   * @param entryBytesMax receives the other member's entry size limit
    */
   void greet(Payload hello, Duration atMost, LongConsumer entryBytesMax) {
     Function<ByteBuf, Boolean> reply =
         body -> {
-          if (body.readableBytes() >= Long.BYTES) {
-            entryBytesMax.accept(body.readLong());
+          if (!body.isReadable()) {
+            throw new IllegalStateException(Frame.TOO_OLD);
           }
+          entryBytesMax.accept(body.readLong());
           return true;
         };
     var _ =

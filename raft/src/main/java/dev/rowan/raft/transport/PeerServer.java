@@ -56,7 +56,7 @@ public final class PeerServer implements AutoCloseable {
             frameBytesMax,
             measures,
             links,
-            (kind, from, body, rejection) -> service.call(kind, from, body, rejection));
+            (kind, from, body) -> service.call(kind, from, body));
   }
 
   /** Opens the listeners. Calls are rejected until {@link #serve} is called. */
@@ -102,11 +102,7 @@ public final class PeerServer implements AutoCloseable {
   }
 
   private static PeerService rejecting(String why) {
-    return (kind, from, body, rejection) -> {
-      if (kind == Frame.STREAM || kind == Frame.PROPOSE) {
-        rejection.send();
-        return null;
-      }
+    return (kind, from, body) -> {
       throw new PeerError(PeerError.Code.NOT_LEADER, why);
     };
   }
@@ -123,11 +119,11 @@ public final class PeerServer implements AutoCloseable {
   public void serveDiscoveryOnly() {
     PeerService others = service;
     service =
-        (kind, from, body, rejection) ->
+        (kind, from, body) ->
             kind == Frame.DISCOVER
                 ? CompletableFuture.completedFuture(
                     Payload.ofLongs(config.clusterId(), config.memberId()))
-                : others.call(kind, from, body, rejection);
+                : others.call(kind, from, body);
   }
 
   /** Rejects all further calls, because the member is stopping. */

@@ -3,22 +3,15 @@ package dev.rowan.raft.transport;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /** Handles the calls that a member receives from other members. */
 public interface PeerService {
-
-  /** Sends the rejection of a one-way call. */
-  interface Rejection {
-    void send();
-  }
 
   /**
    * Executes a call. The calls of one connection run in order, on a single thread.
    *
    * @param body the call's body, which is valid only until this method returns
-   * @return the reply's body, or null for a one-way call
+   * @return the reply's body
    */
-  @Nullable CompletableFuture<Payload> call(byte kind, long from, ByteBuf body, Rejection rejection)
-      throws IOException;
+  CompletableFuture<Payload> call(byte kind, long from, ByteBuf body) throws IOException;
 }

@@ -21,6 +21,21 @@ class IncomingCallsTest {
   @TempDir Path directory;
 
   @Test
+  void memberOfAVersionWithoutRecoveryTermsIsToldToUpgrade() throws Exception {
+    Payload hello = Payload.ofLongs(Frame.MAGIC, Cluster.ID, 2, 1);
+    ByteBuf frame = Frame.encode(ByteBufAllocator.DEFAULT, Frame.HELLO, 1, hello);
+    try (Cluster cluster = Cluster.of(1, directory);
+        Socket caller = new Socket()) {
+      caller.connect(cluster.listen(1));
+      caller.getOutputStream().write(ByteBufUtil.getBytes(frame));
+
+      assertThat(caller.getInputStream().readAllBytes()).asString().contains("too old");
+    } finally {
+      frame.release();
+    }
+  }
+
+  @Test
   void refusedMemberIsNotAlsoReportedAsAnotherProgram() throws Exception {
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
     var logger = (Logger) LoggerFactory.getLogger(IncomingCalls.class);

@@ -26,7 +26,6 @@ public record ArchiveNotes(ArchiveNote note, String restoredPoint, String staleF
   private static final String BUCKET = BackupAccess.BUCKET;
   private static final ByteString NOTE = ByteString.copyFromUtf8("note");
   private static final ByteString POINT = ByteString.copyFromUtf8("restored-point");
-  private static final ByteString CLAIM = ByteString.copyFromUtf8("restored-claim");
   private static final ByteString STALE = ByteString.copyFromUtf8("stale-for");
 
   /** Reads the notes of a store. */
@@ -63,8 +62,7 @@ public record ArchiveNotes(ArchiveNote note, String restoredPoint, String staleF
   }
 
   /**
-   * Creates the meta rows that allow a restored store to continue writing to an archive. The last
-   * two rows are for older versions of Rowan.
+   * Creates the meta rows that allow a restored store to continue writing to an archive.
    *
    * @param revision the revision at which the restored store starts, or 0 if it was restored to an
    *     earlier point than the archive's latest state
@@ -76,8 +74,7 @@ public record ArchiveNotes(ArchiveNote note, String restoredPoint, String staleF
     RestorePoint newest = end.newest();
     return List.of(
         row((lastWrite == null ? note : note.setRestored(lastWrite)).build()),
-        new MetaRow(BUCKET, POINT, ByteString.copyFromUtf8(newest == null ? "" : newest.name())),
-        new MetaRow(BUCKET, CLAIM, ByteString.copyFromUtf8(Long.toString(end.claimed()))));
+        new MetaRow(BUCKET, POINT, ByteString.copyFromUtf8(newest == null ? "" : newest.name())));
   }
 
   public static MetaRow row(ArchiveNote note) {

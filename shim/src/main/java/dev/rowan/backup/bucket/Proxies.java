@@ -28,8 +28,6 @@ record Proxies(Map<String, String> environment) {
    * @throws UncheckedIOException if the environment variable is malformed
    */
   Optional<URI> of(String scheme, String host, int port) {
-    // HTTP_PROXY is the fallback for compatibility with earlier versions, which sent all requests
-    // through it.
     String name = variable(scheme + "_proxy").isEmpty() ? "http_proxy" : scheme + "_proxy";
     String lower = host.toLowerCase(Locale.ROOT);
     boolean direct =

@@ -5,10 +5,8 @@ import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.ArchiveException;
 import dev.rowan.backup.archive.ArchiveNotes;
 import dev.rowan.backup.archive.Generation;
-import dev.rowan.backup.bucket.BucketException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.rowanpb.ArchiveNote;
-import dev.rowan.proto.rowanpb.Claim;
 import dev.rowan.proto.rowanpb.Pulse;
 import dev.rowan.store.Store;
 import java.io.IOException;
@@ -112,22 +110,11 @@ final class BackupChecks {
       heartbeat = now;
       heartbeatMillis = shared.clocks().millis();
     }
-    if (shared.clocks().since(heartbeatMillis).compareTo(NO_WRITER_TIMEOUT) >= 0
-        && !isOlderWriter()) {
+    if (shared.clocks().since(heartbeatMillis).compareTo(NO_WRITER_TIMEOUT) >= 0) {
       throw new ArchiveException(
           "no instance writes "
               + archive
               + ". Set the same --backup-url on the leader, or check the leader's log");
     }
-  }
-
-  /**
-   * Returns whether the archive's writer is an older version of Rowan, which doesn't write
-   * heartbeats.
-   */
-  private boolean isOlderWriter() throws BucketException {
-    List<Long> claims = archive.claims();
-    Claim claim = claims.isEmpty() ? null : archive.claim(claims.getLast());
-    return claim != null && claim.getPulseMs() == 0;
   }
 }

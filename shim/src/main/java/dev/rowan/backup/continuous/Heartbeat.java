@@ -114,21 +114,18 @@ final class Heartbeat {
     }
   }
 
-  /**
-   * Uploads a heartbeat. The object {@code alive} is always tried first, because earlier versions
-   * of Rowan read only that object.
-   */
   private void put(Pulse heartbeat) throws IOException {
-    try {
-      archive.put(heartbeat);
-    } catch (BucketException e) {
-      numbered |= !e.isTemporary();
-      if (!numbered) {
-        throw e;
+    if (!numbered) {
+      try {
+        archive.put(heartbeat);
+        return;
+      } catch (BucketException e) {
+        if (e.isTemporary()) {
+          throw e;
+        }
+        numbered = true;
       }
     }
-    if (numbered) {
-      archive.putNumbered(heartbeat, claim);
-    }
+    archive.putNumbered(heartbeat, claim);
   }
 }

@@ -3,7 +3,6 @@ package dev.rowan.backup.continuous;
 import com.google.common.io.ByteSource;
 import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.Generation;
-import dev.rowan.backup.archive.RestorePoint;
 import dev.rowan.backup.bucket.BucketException;
 import dev.rowan.proto.rowanpb.Claim;
 import dev.rowan.proto.rowanpb.Pulse;
@@ -71,8 +70,8 @@ final class WriterLiveness {
   private boolean keepsProbes;
 
   /**
-   * A string that changes whenever the writer claims a generation or sends a heartbeat (for an
-   * older version, uploads a segment). It is null before the first check and after a failed check.
+   * A string that changes whenever the writer claims a generation or sends a heartbeat. It is null
+   * before the first check and after a failed check.
    */
   private @Nullable String activityMarker;
 
@@ -119,7 +118,6 @@ final class WriterLiveness {
       return Verdict.GONE;
     }
     Pulse heartbeat = heartbeat(archive);
-    boolean withoutHeartbeat = claim != null && claim.getPulseMs() == 0;
     // A writer that has given up its role may still be running, but other instances of the same
     // store may replace it.
     boolean offered =
@@ -127,9 +125,9 @@ final class WriterLiveness {
             && claim.getClusterId() == asker.clusterId
             && heartbeat != null
             && heartbeat.getState() == Pulse.State.YIELDED;
-    String now = activityMarker(archive, claims, offered ? null : heartbeat, withoutHeartbeat);
+    String now = activityMarker(claims, offered ? null : heartbeat);
     Duration period =
-        claim == null || withoutHeartbeat
+        claim == null || claim.getPulseMs() == 0
             ? config.heartbeat()
             : Duration.ofMillis(claim.getPulseMs());
     long elapsed = clocks.millis() - lastCheckMillis;
@@ -150,14 +148,7 @@ final class WriterLiveness {
     silentMillis = same ? silentMillis + passed : 0;
     boolean early = keepsProbes && silentMillis <= period.toMillis();
     writableMillis = same && (early || isWritable(archive)) ? writableMillis + passed : 0;
-    // Older versions of Rowan write segments but no heartbeats, so wait one extra backup interval
-    // for such a writer.
-    long needed =
-        period
-            .multipliedBy(2)
-            .plus(SLACK)
-            .plus(withoutHeartbeat ? config.interval() : Duration.ZERO)
-            .toMillis();
+    long needed = period.multipliedBy(2).plus(SLACK).toMillis();
     if (silentMillis < needed) {
       return alive ? Verdict.ALIVE : Verdict.UNKNOWN;
     }
@@ -175,13 +166,9 @@ final class WriterLiveness {
     }
   }
 
-  private static String activityMarker(
-      Archive archive, List<Long> claims, @Nullable Pulse heartbeat, boolean withoutHeartbeat)
-      throws BucketException {
-    RestorePoint newest = withoutHeartbeat ? archive.newest(archive.generations()) : null;
+  private static String activityMarker(List<Long> claims, @Nullable Pulse heartbeat) {
     return (claims.isEmpty() ? 0 : claims.getLast())
-        + (heartbeat == null ? "" : " " + heartbeat.getWriter() + " " + heartbeat.getBeat())
-        + (newest == null ? "" : " " + newest.name());
+        + (heartbeat == null ? "" : " " + heartbeat.getWriter() + " " + heartbeat.getBeat());
   }
 
   private boolean isGone(
@@ -193,6 +180,7 @@ final class WriterLiveness {
     }
     boolean sameStore = claim.getClusterId() == asker.clusterId;
     if (claim.getPulseMs() == 0) {
+      // The archive predates heartbeats, so its writer can't have announced its shutdown.
       return sameStore;
     }
     boolean ended =

@@ -242,8 +242,7 @@ public final class EventCopier implements AutoCloseable {
 
   private void bypassIfDelayed() throws InterruptedException {
     Ownership now = copy.ownership();
-    // An earlier version ignores a bypass, so its forced switch would lose acknowledged writes.
-    if (MirrorRows.isBypassed(now) || copy.mirrorStore.mayShareWithEarlierVersion()) {
+    if (MirrorRows.isBypassed(now)) {
       delay.reset();
     } else if (delay.isTooLong() && copy.bypass(now, next -> next.setDelayed(true))) {
       log.atWarn()

@@ -5,13 +5,11 @@ import dev.rowan.dialects.Head;
 import dev.rowan.proto.rowanpb.Member;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.raft.Peer;
-import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerProgress;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMember;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -350,15 +348,10 @@ final class Reconciliation {
                     new RaftException.ChangeRejected("a voter isn't responding")));
   }
 
-  /**
-   * Returns a member's addresses. Unix sockets come last, because members running older versions
-   * only understand host:port.
-   */
   private static List<String> addresses(Member member) {
     return member.getPeerUrlsList().stream()
         .map(PeerUrls::address)
         .filter(Objects::nonNull)
-        .sorted(Comparator.comparing(address -> address.startsWith(PeerAddress.UNIX)))
         .toList();
   }
 

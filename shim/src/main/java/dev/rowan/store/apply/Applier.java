@@ -92,9 +92,9 @@ public final class Applier {
   public enum Renewals {
     /** There are no other instances. */
     PRIVATE,
-    /** The lease's row is written again. */
+    /** The lease's row is written again, as in a quorum. */
     ROW,
-    /** The batch includes a renewal notice, which earlier versions of Rowan ignore. */
+    /** The batch includes a renewal notice, which costs a database server less than an update. */
     NOTICE
   }
 

@@ -304,7 +304,7 @@ final class BatchCommit {
   }
 
   private Applier.Renewals renewals() {
-    if (failover != null && failover.renewsByNotice()) {
+    if (revisionLog instanceof FailoverLog) {
       return Applier.Renewals.NOTICE;
     }
     return revisionLog instanceof SharedLog ? Applier.Renewals.ROW : Applier.Renewals.PRIVATE;

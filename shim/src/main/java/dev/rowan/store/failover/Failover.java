@@ -58,7 +58,7 @@ public final class Failover {
 
   private final RewindableLog log;
   private final FailoverConfig config;
-  private final Peers peers;
+  private final long instanceId;
   private final boolean keepsHistory;
 
   /** The recent batches, or null if they can't be replayed. */
@@ -98,22 +98,6 @@ public final class Failover {
   private volatile Runnable missingChanged = () -> {};
 
   /**
-   * Describes this instance and the other instances that share the log. May be called from any
-   * thread.
-   */
-  public interface Peers {
-    long id();
-
-    /**
-     * Returns whether any live instance runs a Rowan version that predates instance registration.
-     */
-    boolean hasEarlierVersion();
-
-    /** Like {@link #hasEarlierVersion}, but includes instances that may only be suspended. */
-    boolean mayHaveEarlierVersion();
-  }
-
-  /**
    * Records which database server currently stores the log. Must be called before the log is
    * loaded, and blocks.
    *
@@ -122,13 +106,13 @@ public final class Failover {
   public Failover(
       RewindableLog log,
       FailoverConfig config,
-      Peers peers,
+      long instanceId,
       MemoryPool memory,
       boolean keepsHistory)
       throws LogException {
     this.log = log;
     this.config = config;
-    this.peers = peers;
+    this.instanceId = instanceId;
     lastResponseNanos = config.clock().nanoTime();
     this.keepsHistory = keepsHistory;
     buffer = isShared() && config.replays() ? new ReplayBuffer(memory, config.gapMax()) : null;
@@ -213,8 +197,8 @@ public final class Failover {
       return List.of();
     }
     List<MetaRow> added = new ArrayList<>(0);
-    if (!rows.isRegistered(peers.id())) {
-      added.add(FailoverRows.registration(peers.id(), true));
+    if (!rows.isRegistered(instanceId)) {
+      added.add(FailoverRows.registration(instanceId, true));
       if (rows.epoch() == null) {
         added.add(new Epoch(1, primary.timeline()).row());
       }
@@ -224,19 +208,6 @@ public final class Failover {
       added.add(FailoverRows.time(millis));
     }
     return added;
-  }
-
-  /**
-   * Returns whether lease renewals may be written as renewal notices, instead of rewriting each
-   * lease's row.
-   */
-  public boolean renewsByNotice() {
-    return isShared() && !mayShareWithEarlierVersion();
-  }
-
-  /** Returns whether an instance of an earlier version is running, or may only be suspended. */
-  public boolean mayShareWithEarlierVersion() {
-    return peers.mayHaveEarlierVersion();
   }
 
   /** Records a batch that this instance appended. Called before the batch is published. */
@@ -434,11 +405,7 @@ public final class Failover {
   }
 
   long instanceId() {
-    return peers.id();
-  }
-
-  boolean sharesWithEarlierVersion() {
-    return peers.hasEarlierVersion();
+    return instanceId;
   }
 
   Timeline timeline() {

@@ -149,12 +149,9 @@ final class Recovery {
     inspected = log.inspect();
     rows = FailoverRows.of(inspected.rows());
     long awaited = rows.reports().values().stream().mapToLong(Report::position).max().orElse(0);
-    // Batches beyond the reported heads must come from the replica's relay log, unless an older
-    // Rowan instance could have written them.
+    // Batches beyond the reported heads must come from the replica's relay log.
     boolean applying =
-        !applyWait().isZero()
-            && !failover.sharesWithEarlierVersion()
-            && config.clock().nanoTime() - startNanos < APPLYING_MAX.toNanos();
+        !applyWait().isZero() && config.clock().nanoTime() - startNanos < APPLYING_MAX.toNanos();
     if (!inspected.primary().equals(before.primary())
         || rows.reports().size() > reports
         || (inspected.head().position() > before.head().position()
@@ -299,11 +296,10 @@ final class Recovery {
   /**
    * Returns whether every acknowledged write must have been seen by a registered instance, so that
    * the instances' reports reveal any lost write. The result is false if no instance is registered,
-   * because an instance may have started, written and stopped unnoticed. It is also false while an
-   * earlier Rowan version is running, because such instances never register.
+   * because an instance may have started, written and stopped unnoticed.
    */
   private boolean hasWitnesses() {
-    return !rows.registered().isEmpty() && !failover.sharesWithEarlierVersion();
+    return !rows.registered().isEmpty();
   }
 
   private boolean mayStillRecover(Timeline before, List<Report> missing) {
