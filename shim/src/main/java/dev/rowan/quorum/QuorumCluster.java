@@ -4,7 +4,6 @@ import dev.rowan.base.etcd.Identity;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.quorum.members.QuorumMembers;
 import dev.rowan.store.Cluster;
-import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Threads;
 import dev.rowan.store.request.CommandQueue;
 import dev.rowan.telemetry.metrics.Metrics;
@@ -45,7 +44,7 @@ public final class QuorumCluster implements Cluster {
 
   /** Does nothing, because {@link Quorum#open} has already joined the quorum. */
   @Override
-  public void join(RevisionLog log, Clock clock) {}
+  public void join(RevisionLog log) {}
 
   @Override
   public Role role(long clusterId, long newestTerm, LongSupplier position, Threads threads) {

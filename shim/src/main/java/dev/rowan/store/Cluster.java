@@ -3,7 +3,6 @@ package dev.rowan.store;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
-import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Threads;
 import dev.rowan.store.model.Leadership;
 import dev.rowan.store.request.CommandQueue;
@@ -22,7 +21,7 @@ public interface Cluster {
    * Joins the cluster. This is called before the log is read, so that the other processes don't
    * prune rows that this store needs. This method blocks.
    */
-  void join(RevisionLog log, Clock clock) throws LogException;
+  void join(RevisionLog log) throws LogException;
 
   /**
    * Determines the role of this process. Called after the log has been read.
@@ -45,17 +44,6 @@ public interface Cluster {
   default CompletableFuture<?> deregister(CommandQueue sequencer) {
     return CompletableFuture.completedFuture(null);
   }
-
-  /**
-   * Returns whether the database responds but doesn't commit, for example while a synchronous
-   * standby is down.
-   */
-  default boolean isStalled() {
-    return false;
-  }
-
-  /** Reports that this process is failing to read what others have appended. Doesn't block. */
-  default void fellBehind() {}
 
   /**
    * Removes this process from the list of live instances, ignoring any failure. This method blocks.

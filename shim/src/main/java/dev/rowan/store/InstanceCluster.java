@@ -8,14 +8,15 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.failover.RewindableLog;
 import dev.rowan.proto.authpb.Role;
-import dev.rowan.store.commit.LogPoller;
 import dev.rowan.store.failover.Failover;
-import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.Threads;
+import dev.rowan.store.log.LogHealth;
 import dev.rowan.store.model.Leadership;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.CommandQueue;
+import dev.rowan.store.sharing.Instances;
+import dev.rowan.store.sharing.LogPoller;
 import dev.rowan.telemetry.metrics.Metrics;
 import dev.rowan.telemetry.metrics.Registrar;
 import java.time.Duration;
@@ -84,14 +85,14 @@ public final class InstanceCluster implements Cluster {
 
   /** Requests a heartbeat without blocking. */
   public Heartbeat nextHeartbeat() {
-    return instances().nextHeartbeat();
+    return instances().nextHeartbeat()::send;
   }
 
   @Override
-  public void join(RevisionLog log, Clock clock) throws LogException {
+  public void join(RevisionLog log) throws LogException {
     SharedLog shared = log instanceof SharedLog others ? others : null;
     memberId = Identity.memberId(log.head().clusterId(), shared != null ? name + nameSuffix : name);
-    instances = Instances.join(shared, memberId, name, clientUrls, clock);
+    instances = Instances.join(shared, memberId, name, clientUrls);
     try {
       instances().checkVersions();
     } catch (LogException e) {
@@ -110,6 +111,10 @@ public final class InstanceCluster implements Cluster {
         new Failover(
             log, config.failover(), instances().id(), host.memory(), config.history() != null);
     return failover;
+  }
+
+  void connect(LogHealth health) {
+    instances().connect(health);
   }
 
   @Override
@@ -192,16 +197,6 @@ public final class InstanceCluster implements Cluster {
     return failover != null && failover.registered().contains(instances().id())
         ? sequencer.submit(registration(instances().id(), false))
         : CompletableFuture.completedFuture(null);
-  }
-
-  @Override
-  public boolean isStalled() {
-    return instances().isStalled();
-  }
-
-  @Override
-  public void fellBehind() {
-    instances().stepDown();
   }
 
   @Override

@@ -63,7 +63,12 @@ public final class LostWrites {
     if (recorded != null) {
       failover.requestRecovery(recorded);
     }
-    parts.sequencer.recover();
+    try {
+      parts.writer.recoverIfDue();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new LogException.Unavailable("the server is shutting down", e);
+    }
   }
 
   /** Schedules {@link #recover} in a running store. May be called from any thread. */
@@ -129,7 +134,7 @@ public final class LostWrites {
    * access it. May be called from any thread.
    */
   public boolean isMissing() {
-    return failover.isMissing();
+    return parts.health.isMissing();
   }
 
   /**
@@ -140,6 +145,6 @@ public final class LostWrites {
    */
   public void observe(Runnable headMoved, Runnable missingChanged) {
     parts.headMoved = headMoved;
-    failover.whenMissingChanges(missingChanged);
+    parts.health.whenMissingChanges(missingChanged);
   }
 }

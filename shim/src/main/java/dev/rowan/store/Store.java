@@ -404,12 +404,12 @@ public final class Store implements AutoCloseable {
 
   /** Returns whether the database has run out of space, and no write has succeeded since. */
   public boolean isOutOfSpace() {
-    return parts.sequencer.isOutOfSpace();
+    return parts.health.isOutOfSpace();
   }
 
   /** Returns whether the store has been unable to commit for several seconds. */
   public boolean isStalled() {
-    return parts.cluster.isStalled() || parts.sequencer.isStalled();
+    return parts.health.isStalled();
   }
 
   /**

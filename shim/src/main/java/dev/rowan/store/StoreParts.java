@@ -17,13 +17,11 @@ import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.auth.AuthStore;
 import dev.rowan.store.auth.SimpleTokens;
-import dev.rowan.store.commit.LeaseExpiry;
-import dev.rowan.store.commit.LogPoller;
-import dev.rowan.store.commit.ReadGate;
 import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.compaction.AutoCompaction;
 import dev.rowan.store.compaction.Pruner;
 import dev.rowan.store.compaction.PruningPace;
+import dev.rowan.store.compaction.RowRemoval;
 import dev.rowan.store.failover.Failover;
 import dev.rowan.store.history.HistoryExpiry;
 import dev.rowan.store.history.HistoryStore;
@@ -34,6 +32,9 @@ import dev.rowan.store.host.Threads;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.lease.LeaseExpiry;
+import dev.rowan.store.log.LogHealth;
+import dev.rowan.store.log.LogWriter;
 import dev.rowan.store.maintenance.CompactionHashes;
 import dev.rowan.store.maintenance.Defragmenter;
 import dev.rowan.store.maintenance.HashCalls;
@@ -53,6 +54,8 @@ import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.Upstream;
 import dev.rowan.store.resources.Resources;
+import dev.rowan.store.sharing.LogPoller;
+import dev.rowan.store.sharing.ReadGate;
 import dev.rowan.store.watch.WatchHub;
 import dev.rowan.store.watch.WatchedStore;
 import dev.rowan.telemetry.metrics.Registrar;
@@ -90,7 +93,10 @@ final class StoreParts {
   final StoreState state;
   final Threads threads;
   final Cluster.Role role;
+  final LogHealth health;
+  final LogWriter writer;
   final Sequencer sequencer;
+  final RowRemoval removal;
   final WatchHub hub;
   final Pruner pruner;
   final StoreSize size;
@@ -162,7 +168,7 @@ final class StoreParts {
     HistoryConfig historyConfig = config.history();
     History retainedHistory =
         historyConfig == null ? null : log.keepHistory(historyConfig.keys().excluded());
-    cluster.join(log, host.clock());
+    cluster.join(log);
     failover =
         log instanceof RewindableLog rewindable && cluster instanceof InstanceCluster instances
             ? instances.bind(rewindable, config, host)
@@ -189,7 +195,20 @@ final class StoreParts {
                 sizeRefresh::isPending,
                 host.clock())
             : null;
-    sequencer = new Sequencer(log, state, failover, fair, identity, timeout, host);
+    health =
+        new LogHealth(
+            log,
+            () -> state.head().revision(),
+            state.meta().leases(),
+            identity.term(),
+            timeout,
+            host.clock());
+    if (cluster instanceof InstanceCluster instances) {
+      instances.connect(health);
+    }
+    writer = new LogWriter(log, state, failover, health, host);
+    sequencer = new Sequencer(writer, state, fair, identity, timeout, host);
+    removal = new RowRemoval(log, state, sequencer, writer, host);
     quotaReport =
         new QuotaReport(config.quota(), fair, this::owns, index, size::bytesInUse, host.clock());
     earlyCompaction =
@@ -197,14 +216,14 @@ final class StoreParts {
             ? null
             : new EarlyCompaction(fair, index, sequencer, this::pruneAndMeasure, host.clock());
     if (retainedHistory != null) {
-      sequencer.retainInHistory(
+      removal.retainInHistory(
           retainedHistory, Objects.requireNonNull(historyConfig).keys()::retains);
     }
     sharing =
         log instanceof SharedLog shared
             ? new Sharing(
-                new ReadGate(index, sequencer, timeout, host),
-                new LogPoller(shared, index, sequencer, host, cluster::fellBehind))
+                new ReadGate(index, sequencer, writer, timeout, host),
+                new LogPoller(shared, index, sequencer, writer, host))
             : null;
     var watched = new WatchedStore(identity, index, state.values(), host.metrics());
     hub = new WatchHub(watched, threads.largeReads(), config.progressInterval(), host);
@@ -229,7 +248,7 @@ final class StoreParts {
     pruner =
         new Pruner(
             index,
-            sequencer,
+            removal,
             threads.pruning,
             config.compaction().stepRowsMax(),
             pace,
@@ -249,7 +268,7 @@ final class StoreParts {
     defragmenter = new Defragmenter(log, sequencer, size, threads.defragmenting, host.metrics());
     history =
         new HistoryStore(log, index, state.values(), config.history(), host.memory(), host.clock());
-    history.awaitBeforeReads(sequencer.repair()::await);
+    history.awaitBeforeReads(removal.repair()::await);
     history.markGaps(
         () -> MirrorRows.gaps(state.ownership().committed().all().get(MirrorRows.GAPS)));
     resources = new Resources(index, host.clock());
@@ -352,6 +371,7 @@ final class StoreParts {
             log,
             config.history(),
             sequencer,
+            health::foundNoSpace,
             cluster::expiresHistory,
             threads.history,
             threads.timer);
@@ -473,6 +493,7 @@ final class StoreParts {
     }
 
     private void notifyObservers() {
+      var _ = removal.repair().startIfDue();
       headMoved.run();
       Upstream followed = upstream;
       if (followed != null) {
@@ -517,6 +538,7 @@ final class StoreParts {
       sharing.poller.close();
     }
     deregister();
+    removal.close();
     sequencer.close();
     if (sequencer.stopped()) {
       leave();

@@ -30,7 +30,11 @@ final class CommandCodec {
    */
   static boolean runsOnLeader(Command<?> command) {
     return switch (command) {
-      case Command.ExpireLeases _, Command.BeginTerm _, Command.PutMeta _, Command.OfMirror<?> _ ->
+      case Command.ExpireLeases _,
+          Command.Probe _,
+          Command.BeginTerm _,
+          Command.PutMeta _,
+          Command.OfMirror<?> _ ->
           false;
       case Command.Auth<?> auth -> !(auth.command() instanceof AuthCommand.ExpireTokens);
       case Command.OfClient<?> _, Command.Downgrade _ -> true;
@@ -51,7 +55,11 @@ final class CommandCodec {
       case Command.OfClient<?> c -> encode(c.request(), to);
       case Command.Downgrade c -> to.setDowngrade(encode(c));
       case Command.Auth<?> c -> encode(c.command(), to);
-      case Command.ExpireLeases _, Command.BeginTerm _, Command.PutMeta _, Command.OfMirror<?> _ ->
+      case Command.ExpireLeases _,
+          Command.Probe _,
+          Command.BeginTerm _,
+          Command.PutMeta _,
+          Command.OfMirror<?> _ ->
           throw new IllegalArgumentException("each member executes " + command + " locally");
     }
     return to.build();

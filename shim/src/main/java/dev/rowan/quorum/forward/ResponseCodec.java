@@ -147,6 +147,7 @@ final class ResponseCodec {
           case Command.Auth<?>(AuthCommand.OfClient<?> call) -> call.request().getClass();
           case Command.Auth<?> _,
               Command.ExpireLeases _,
+              Command.Probe _,
               Command.BeginTerm _,
               Command.PutMeta _,
               Command.OfMirror<?> _ ->

@@ -148,6 +148,7 @@ public final class Applier {
           case Command.LeaseTimeToLive(var request) -> timeToLive(request);
           case Command.LeaseLeases _ -> leases();
           case Command.ExpireLeases expiry -> expire(expiry);
+          case Command.Probe _ -> pending.revision();
           case Command.Alarm(var request) -> alarm(request);
           case Command.Downgrade change -> downgrade(change.action(), change.target());
           case Command.Auth<?> change -> auth.apply(change.command(), caller, header());
@@ -428,6 +429,7 @@ public final class Applier {
           Command.ListLeases _,
           Command.MoveOwnership _,
           Command.PutMeta _,
+          Command.Probe _,
           Command.BeginTerm _ ->
           false;
     };
@@ -457,6 +459,7 @@ public final class Applier {
           Command.ListLeases _,
           Command.MoveOwnership _,
           Command.PutMeta _,
+          Command.Probe _,
           Command.BeginTerm _ ->
           false;
     };

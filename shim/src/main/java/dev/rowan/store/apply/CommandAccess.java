@@ -51,7 +51,11 @@ final class CommandAccess {
       case Command.LeaseTimeToLive timeToLive -> timeToLive(state, caller, timeToLive.request());
       case Command.LeaseLeases _ -> allLeases(state, caller);
       case Command.Auth<?> _ -> {} // Auth commands have their own permission checks.
-      case Command.ExpireLeases _, Command.BeginTerm _, Command.PutMeta _, Command.OfMirror<?> _ ->
+      case Command.ExpireLeases _,
+          Command.Probe _,
+          Command.BeginTerm _,
+          Command.PutMeta _,
+          Command.OfMirror<?> _ ->
           state.requireRoot(caller);
     }
   }

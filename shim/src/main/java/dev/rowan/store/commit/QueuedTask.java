@@ -2,6 +2,7 @@ package dev.rowan.store.commit;
 
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.LogException;
+import dev.rowan.store.log.Outcome;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.QueuedWork;
 import dev.rowan.telemetry.tracing.CallTrace;
@@ -21,11 +22,12 @@ final class QueuedTask<R> extends QueuedWork {
     return result;
   }
 
-  void run() throws LogException {
+  Outcome run() throws LogException {
     R value = task.run();
     if (claim()) {
       result.complete(value);
     }
+    return Outcome.COMMITTED;
   }
 
   @Override

@@ -6,20 +6,17 @@ import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.base.etcd.Replies;
 import dev.rowan.base.memory.MemoryPool;
-import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.Head;
-import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
-import dev.rowan.dialects.SharedLog;
 import dev.rowan.store.apply.StoreState;
-import dev.rowan.store.failover.Failover;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Deadlines;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.Threads;
 import dev.rowan.store.host.TimedCall;
-import dev.rowan.store.index.Garbage;
+import dev.rowan.store.log.LogHealth;
+import dev.rowan.store.log.LogWriter;
+import dev.rowan.store.log.Outcome;
 import dev.rowan.store.model.LeaseExpiries;
 import dev.rowan.store.quota.FairQuota;
 import dev.rowan.store.request.Caller;
@@ -29,7 +26,6 @@ import dev.rowan.store.request.Forwarding;
 import dev.rowan.store.request.PostponedCommands;
 import dev.rowan.store.request.QueuedCommand;
 import dev.rowan.store.request.QueuedWork;
-import dev.rowan.telemetry.logging.OutageLog;
 import dev.rowan.telemetry.metrics.Registrar;
 import dev.rowan.telemetry.tracing.CallTrace;
 import io.grpc.stub.StreamObserver;
@@ -39,9 +35,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.IntSupplier;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,16 +68,10 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
    */
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(1);
 
-  private final RevisionLog revisionLog;
+  private final LogWriter writer;
+  private final LogHealth health;
   private final StoreState state;
-  private final LogReader reader;
-  private final @Nullable Failover failover;
-  private final LeaseGrace grace;
   private final BatchCommit commits;
-  private final RowRemoval removal;
-  private final IntSupplier serverChanges;
-  private final PruningRepair repair;
-  private final OutageLog readOutageLog;
   private final Host host;
   private final long requestTimeoutNanos;
 
@@ -92,14 +79,9 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   private final Backlog backlog;
   private final QueuedCommand.Sender.Local local;
   private final Thread thread;
-  private final AtomicLong rounds = new AtomicLong();
-  private final StallWatchdog progress;
   private volatile List<QueuedWork> inFlight = List.of();
   private volatile boolean stopping;
   private volatile Forwarding forwarding = Forwarding.NONE;
-
-  /** The result of the latest probe. Only the timer thread uses this field. */
-  private CompletableFuture<?> probe = CompletableFuture.completedFuture(null);
 
   /** An operation on the log that changes neither keys nor meta state. */
   public interface Task<R> {
@@ -107,46 +89,22 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   /**
-   * The result of {@link #prune}.
-   *
-   * @param to the index just past the last unit of garbage that was removed. If the rows are large,
-   *     this may be less than requested
-   */
-  public record Pruned(int to, Duration took) {
-    /**
-     * Indicates that nothing was removed, because the index has been replaced or a repair must run
-     * first.
-     */
-    public static final Pruned OUTDATED = new Pruned(-1, Duration.ZERO);
-  }
-
-  /**
    * Creates a sequencer without starting it.
    *
-   * @param failover null if the log cannot lose writes
    * @param quota null unless the fair quota policy is in use
    */
   public Sequencer(
-      RevisionLog revisionLog,
+      LogWriter writer,
       StoreState state,
-      @Nullable Failover failover,
       @Nullable FairQuota quota,
       Identity identity,
       Duration requestTimeout,
       Host host) {
-    this.revisionLog = revisionLog;
+    this.writer = writer;
+    this.health = writer.health();
     this.state = state;
-    this.grace = new LeaseGrace(state.meta().leases(), identity.term(), host.clock()::nanoTime);
-    this.failover = failover;
-    this.reader = new LogReader(revisionLog, state, failover, host);
-    this.commits =
-        new BatchCommit(revisionLog, state, reader, failover, quota, grace, identity, host);
-    this.removal = new RowRemoval(revisionLog, state, host.metrics());
-    this.serverChanges = failover == null ? () -> 0 : failover::serverChanges;
-    this.repair =
-        new PruningRepair(revisionLog, state, removal, serverChanges, this::repairStep, host);
+    this.commits = new BatchCommit(writer, state, quota, identity, host);
     this.host = host;
-    this.readOutageLog = new OutageLog("reads", host.clock()::nanoTime);
     this.requestTimeoutNanos = requestTimeout.toNanos();
     this.fair = quota != null;
     this.backlog = new Backlog(host.memory(), fair);
@@ -155,39 +113,21 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
             new PostponedCommands(host.memory(), requestTimeout, host.clock()),
             quota == null ? _ -> {} : quota::noteRefusal);
     this.thread = host.named("rowan-sequencer", this::run);
-    this.progress =
-        new StallWatchdog(
-            host.clock(),
-            requestTimeout,
-            rounds::get,
-            () -> backlog.size() > 0,
-            () -> ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.threadId()));
   }
 
-  /** Starts the periodic checks that {@link #isStalled} relies on. */
+  /** Lets the log's health observe this sequencer, and queue its probes. */
   public void watchProgress(Threads threads) {
-    threads.every(StallWatchdog.PERIOD, progress::check);
-    if (revisionLog instanceof DatabaseLog) {
-      threads.every(StallWatchdog.PERIOD, this::probeFailingDatabase);
-    }
-  }
-
-  /**
-   * Submits a no-op command to test whether an outage has ended. During an outage, even a no-op
-   * forces an append. The probe is needed because a server that isn't ready receives no client
-   * writes.
-   */
-  private void probeFailingDatabase() {
-    if (commits.failingFor() != null && probe.isDone()) {
-      probe = submit(new Command.ExpireLeases(0, Duration.ZERO));
-    }
+    threads.every(
+        LogHealth.CHECK_PERIOD,
+        health.watch(
+            () -> backlog.size() > 0,
+            () -> ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.threadId()),
+            () -> submit(new Command.Probe())));
   }
 
   @Override
   public boolean isStalled() {
-    // A quorum member needs no such check, because it exits if it can't write its file.
-    Duration failing = revisionLog instanceof DatabaseLog ? commits.failingFor() : null;
-    return progress.isStalled() || (failing != null && failing.toNanos() >= requestTimeoutNanos);
+    return health.isStalled();
   }
 
   @Override
@@ -208,15 +148,10 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   @Override
   public void forwardTo(Forwarding there) {
     forwarding = there;
-    commits.forwardTo(there);
   }
 
-  /**
-   * Retains pruned rows in the history, and enables timestamps on batches. Must be called before
-   * the sequencer starts.
-   */
-  public void retainInHistory(History history, Predicate<byte[]> keys) {
-    removal.retainInHistory(history, keys);
+  /** Enables timestamps on batches, for the history. Must be called before the sequencer starts. */
+  public void enableTimestamps() {
     commits.enableTimestamps();
   }
 
@@ -230,16 +165,6 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
             + " leader.",
         () -> backlog.size() + forwarding.pendingCount(),
         "etcd_server_proposals_pending");
-  }
-
-  /** Recovers the log if a recovery is due. Called before the sequencer starts, or from a task. */
-  public void recover() throws LogException {
-    try {
-      reader.recoverIfDue();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new LogException.Unavailable("the server is shutting down", e);
-    }
   }
 
   public void start() {
@@ -354,7 +279,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
    */
   public <R> R runMaintenance(Task<R> step, Duration atMost)
       throws LogException, InterruptedException {
-    return revisionLog instanceof SharedLog ? step.run() : runAndAwait(step, atMost);
+    return writer.isShared() ? step.run() : runAndAwait(step, atMost);
   }
 
   /**
@@ -365,10 +290,15 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     Head _ =
         runAndAwait(
             () -> {
-              reader.sync(false);
+              writer.sync(false);
               return head();
             },
             atMost);
+  }
+
+  /** Runs a step between two batches, and waits for it with the request timeout. */
+  public <R> R runAndAwait(Task<R> step) throws InterruptedException {
+    return runAndAwait(step, Duration.ofNanos(requestTimeoutNanos));
   }
 
   private <R> R runAndAwait(Task<R> step, Duration atMost) throws InterruptedException {
@@ -403,105 +333,16 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
         () -> {
           if (state.head().position() < position) {
             try {
-              reader.sync(certain);
-              readOutageLog.succeeded();
-            } catch (LogException.Full | LogException.Unavailable | LogException.UnknownOutcome e) {
-              readOutageLog.failed(e);
+              writer.sync(certain);
+              health.succeeded(LogHealth.Call.READ);
+            } catch (LogException e) {
+              health.failed(LogHealth.Call.READ, e);
               throw e;
             }
           }
           return state.head().position();
         },
         requestTimeoutNanos);
-  }
-
-  /**
-   * Removes part of the {@link Garbage}, the rows that compaction has made unreadable. Once the
-   * last part is removed, the index drops the corresponding entries.
-   *
-   * @param from the index of the first unit of garbage to remove
-   * @param to the index just past the last unit to remove
-   * @param reloads the value of {@link #reloads} before the garbage was found. If writes have been
-   *     lost since then, the garbage rows may be live again
-   */
-  public CompletableFuture<Pruned> prune(
-      Garbage garbage, int from, int to, long compactRevision, int reloads) {
-    return runBetweenBatches(() -> {
-      try {
-        // If the database was restored from a backup, the garbage rows may be live again.
-        reader.checkNotRewound();
-        return reloads != reloads() || repair.isDue()
-            ? Pruned.OUTDATED
-            : removal.prune(garbage, from, to, compactRevision);
-      } catch (LogException.Full | LogException.Unavailable | LogException.UnknownOutcome e) {
-        commits.outage().failed(e);
-        throw e;
-      }
-    });
-  }
-
-  private int repairStep(Task<Integer> step) throws InterruptedException {
-    return runAndAwait(
-        () -> {
-          reader.checkNotRewound();
-          return step.run();
-        },
-        Duration.ofNanos(requestTimeoutNanos));
-  }
-
-  public PruningRepair repair() {
-    return repair;
-  }
-
-  /**
-   * Returns a counter that changes whenever the index is reloaded or the database server changes.
-   * Pruning must then start over, because its earlier steps may have been lost.
-   */
-  public int reloads() {
-    return state.reloads() + serverChanges.getAsInt();
-  }
-
-  /**
-   * Prefetches the rows that {@link #prune} is about to remove. Runs on the calling thread, and may
-   * block.
-   */
-  public void readAhead(long[] ids) throws LogException {
-    revisionLog.readAhead(ids);
-  }
-
-  /**
-   * Queries the log's head, and returns the position that the index must reach. If the log has
-   * diverged from the known head, returns the maximum value, so that {@link #sync} determines the
-   * cause. May be called from any thread that is allowed to block.
-   */
-  long positionToReach() throws LogException {
-    try {
-      long position = LogPoller.positionToReach(head(), revisionLog.head());
-      if (failover != null && position != Long.MAX_VALUE) {
-        failover.recordResponse();
-      }
-      return position;
-    } catch (LogException.ServerChanged e) {
-      return Long.MAX_VALUE;
-    } catch (LogException e) {
-      noteFailure(e);
-      throw e;
-    }
-  }
-
-  private void noteFailure(Throwable failure) {
-    if (failover != null && failure instanceof LogException e) {
-      failover.failed(e);
-    }
-  }
-
-  /** Returns the logger for database outages that affect reads. */
-  OutageLog readOutageLog() {
-    return readOutageLog;
-  }
-
-  LeaseGrace grace() {
-    return grace;
   }
 
   @Override
@@ -511,16 +352,6 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
 
   public LeaseExpiries expiries() {
     return commits.expiries();
-  }
-
-  /** Returns whether the database has rejected a batch for lack of space since the last call. */
-  public boolean foundNoSpace() {
-    return commits.foundNoSpace();
-  }
-
-  /** Returns whether an append has run out of space since the last write. */
-  public boolean isOutOfSpace() {
-    return commits.isOutOfSpace();
   }
 
   /** Returns the number of queued commands. */
@@ -546,23 +377,17 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   private void run() {
     try {
       while (!stopping) {
-        repair.startIfDue();
         QueuedWork first = awaitWork();
-        grace.workBegins();
+        health.roundBegins();
         backlog.awaitMore();
         workInTurn(backlog.gather(first));
-        grace.workEnds();
-        rounds.incrementAndGet();
-        if (!forwarding.appendsLocally()) {
-          grace.notAppending();
-        }
+        health.roundEnds(forwarding.appendsLocally());
         forwarding.published(state.head().position());
       }
     } catch (InterruptedException e) {
       // close() interrupts this thread to stop it.
     } catch (LogException | RuntimeException | Error e) {
       stopping = true;
-      noteFailure(e);
       host.failed().accept(e);
     } finally {
       stopping = true;
@@ -584,22 +409,12 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
       if (first != null) {
         return first;
       }
-    } while (doMaintenance() && !stopping);
+    } while (writer.idle() && !stopping);
     if (stopping) {
       // Throw explicitly, because the log's maintenance may have swallowed the interrupt.
       throw new InterruptedException();
     }
     return backlog.take();
-  }
-
-  /** Runs one step of the log's maintenance, and returns whether more remains. */
-  private boolean doMaintenance() throws LogException {
-    try {
-      return revisionLog.idle();
-    } catch (LogException.Unavailable | LogException.Full e) {
-      log.atDebug().setCause(e).log("postponed maintenance of the log");
-      return true;
-    }
   }
 
   /**
@@ -608,7 +423,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
    */
   private void workInTurn(List<QueuedWork> gathered) throws LogException, InterruptedException {
     inFlight = gathered;
-    if (gathered.stream().noneMatch(Sequencer::mayAppend) || !reader.acquireWriteLock()) {
+    if (gathered.stream().noneMatch(Sequencer::mayAppend) || !writer.acquireWriteLock()) {
       work(gathered);
       return;
     }
@@ -618,8 +433,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   private static boolean mayAppend(QueuedWork queued) {
-    return queued instanceof QueuedCommand<?> waiting
-        && !(waiting.command() instanceof Command.ExpireLeases);
+    return queued instanceof QueuedCommand<?> waiting && !Command.isPeriodic(waiting.command());
   }
 
   /** Commits the commands, then runs the tasks. */
@@ -638,7 +452,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
       batch.forEach(queued -> queued.trace().enter(CallTrace.Stage.COMMIT_BATCH));
       int commands = batch.size();
       Stopwatch stopwatch = Stopwatch.createStarted();
-      commits.commit(batch);
+      commits.commit(batch, forwarding);
       backlog.committed(commands, stopwatch.elapsed().toNanos());
     }
     for (QueuedTask<?> task : tasks) {
@@ -648,33 +462,11 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   private void runTask(QueuedTask<?> task) throws LogException, InterruptedException {
-    try {
-      try {
-        recoverAndRun(task);
-      } catch (LogException.ServerChanged | LogException.Rewound e) {
-        reader.requireRecovery(e);
-        recoverAndRun(task);
-      }
-    } catch (LogException.ServerChanged | LogException.Rewound e) {
-      reader.requireRecovery(e);
-      task.fail(EtcdError.TIMED_OUT.exception());
-    } catch (LogException.Full e) {
-      task.fail(EtcdError.NO_SPACE.exception());
-    } catch (LogException.Unavailable | LogException.UnknownOutcome e) {
-      task.fail(EtcdError.TIMED_OUT.exception());
+    Outcome outcome = writer.run(task::run);
+    if (!(outcome instanceof Outcome.Committed)) {
+      task.fail(
+          (outcome instanceof Outcome.Full ? EtcdError.NO_SPACE : EtcdError.TIMED_OUT).exception());
     }
-  }
-
-  private void recoverAndRun(QueuedTask<?> task) throws LogException, InterruptedException {
-    try {
-      reader.recoverIfDue();
-    } catch (LogException.Full | LogException.Unavailable | LogException.UnknownOutcome e) {
-      readOutageLog.failed(e);
-      noteFailure(e);
-      grace.failed();
-      throw e;
-    }
-    task.run();
   }
 
   /**
@@ -684,8 +476,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   @Override
   public void close() {
     stopping = true;
-    commits.stopRetrying();
-    repair.close();
+    writer.stopRetrying();
     forwarding.close();
     thread.interrupt();
     try {

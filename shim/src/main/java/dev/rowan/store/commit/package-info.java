@@ -1,6 +1,4 @@
-/**
- * Orders and commits commands, reads the commits of other instances, and keeps reads linearizable.
- */
+/** Group commit: queues commands, and commits them in batches. */
 @NullMarked
 package dev.rowan.store.commit;
 

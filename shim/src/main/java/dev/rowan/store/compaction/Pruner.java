@@ -6,7 +6,6 @@ import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Replies;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogMaintenance;
-import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.index.Garbage;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.model.PruningHold;
@@ -62,7 +61,7 @@ public final class Pruner {
   private static final Duration URGENT_MAX = Duration.ofSeconds(2);
 
   private final KeyIndex index;
-  private final Sequencer sequencer;
+  private final RowRemoval removal;
   private final ScheduledExecutorService thread;
   private final StepSize size;
   private final PruningPace pace;
@@ -82,7 +81,9 @@ public final class Pruner {
   /** The compact revision of the most recently started run. */
   private long startedTo = -1;
 
-  /** The value of {@link Sequencer#reloads}, read just before the current garbage was collected. */
+  /**
+   * The value of {@link RowRemoval#reloads}, read just before the current garbage was collected.
+   */
   private volatile int reloads;
 
   /** Decides how long to wait before the first step. */
@@ -106,7 +107,7 @@ public final class Pruner {
    */
   public Pruner(
       KeyIndex index,
-      Sequencer sequencer,
+      RowRemoval removal,
       ScheduledExecutorService thread,
       int rowsMax,
       PruningPace pace,
@@ -114,7 +115,7 @@ public final class Pruner {
       LongSupplier prunableTo,
       @Nullable Predicate<byte[]> kept) {
     this.index = index;
-    this.sequencer = sequencer;
+    this.removal = removal;
     this.thread = thread;
     this.size = new StepSize(Math.min(rowsMax, LogMaintenance.PRUNE_ROWS_MAX));
     this.pace = pace;
@@ -315,12 +316,12 @@ public final class Pruner {
   /** Prunes the compacted rows of the keys after the given key, or of all keys if it is null. */
   private void pruneAfter(byte @Nullable [] after) {
     int most = kept == null ? COLLECTED_ROWS_MAX : COLLECTED_ROWS_WITH_HISTORY_MAX;
-    reloads = sequencer.reloads();
+    reloads = removal.reloads();
     Garbage garbage = index.view().garbage(pruningTo(), after, most, kept);
     if (garbage.keys().length == 0) {
       finish();
     } else {
-      prepare(garbage, 0, sequencer.clock().nanoTime());
+      prepare(garbage, 0, removal.clock().nanoTime());
     }
   }
 
@@ -336,39 +337,39 @@ public final class Pruner {
     int to = Math.min(garbage.units(), from + (from < rows ? size.rows() : DROPPED_KEYS_MAX));
     if (pace.hasWriters()) {
       try {
-        sequencer.readAhead(garbage.ids(from, to));
+        removal.readAhead(garbage.ids(from, to));
       } catch (LogException e) {
         log.atDebug().setCause(e).log("cannot prefetch the rows to be pruned");
       }
     }
     schedule(
-        () -> delete(garbage, from, to), Duration.ofNanos(dueNanos - sequencer.clock().nanoTime()));
+        () -> delete(garbage, from, to), Duration.ofNanos(dueNanos - removal.clock().nanoTime()));
   }
 
   private void delete(Garbage garbage, int from, int to) {
     var _ =
-        sequencer
+        removal
             .prune(garbage, from, to, pruningTo(), reloads)
             .whenComplete((pruned, failure) -> {
-              if (Sequencer.Pruned.OUTDATED.equals(pruned)) {
+              if (RowRemoval.Pruned.OUTDATED.equals(pruned)) {
                 schedule(() -> pruneAfter(null), RETRY_AFTER);
               } else if (failure == null) {
                 continueAfter(garbage, from, pruned);
               } else {
                 size.failed();
-                schedule(() -> prepare(garbage, from, sequencer.clock().nanoTime()), RETRY_AFTER);
+                schedule(() -> prepare(garbage, from, removal.clock().nanoTime()), RETRY_AFTER);
               }
             });
   }
 
-  private void continueAfter(Garbage garbage, int from, Sequencer.Pruned pruned) {
+  private void continueAfter(Garbage garbage, int from, RowRemoval.Pruned pruned) {
     byte[] next = garbage.next();
     int removed = Math.max(0, Math.min(pruned.to(), garbage.ids().length) - from);
     size.recordStep(removed, pruned.took());
     boolean behind = prunableTo.getAsLong() > pruningTo();
     Duration pause = pace.pauseAfter(removed, pruned.took(), behind || hasWaitingClients());
     if (pruned.to() < garbage.units()) {
-      long dueNanos = sequencer.clock().nanoTime() + pause.toNanos();
+      long dueNanos = removal.clock().nanoTime() + pause.toNanos();
       schedule(() -> prepare(garbage, pruned.to(), dueNanos), Duration.ZERO);
     } else if (next == null) {
       finish();

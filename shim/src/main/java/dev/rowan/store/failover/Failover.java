@@ -6,7 +6,6 @@ import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.Outages;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.failover.BatchRange;
 import dev.rowan.dialects.failover.Epoch;
@@ -94,8 +93,6 @@ public final class Failover {
   private volatile long lastResponseNanos;
 
   private volatile Runnable recovered = () -> {};
-  private volatile boolean missing;
-  private volatile Runnable missingChanged = () -> {};
 
   /**
    * Records which database server currently stores the log. Must be called before the log is
@@ -246,40 +243,6 @@ public final class Failover {
   /** Records a response from the current database server. May be called from any thread. */
   public void recordResponse() {
     lastResponseNanos = config.clock().nanoTime();
-    setMissing(false);
-  }
-
-  /** Records a failure of the log. May be called from any thread that is allowed to block. */
-  public void failed(LogException failure) {
-    // Treat the store as missing while its database is unavailable. The database may be empty when
-    // it recovers, which may be after this process has restarted.
-    if (Outages.isStoreMissing(failure) || (isShared() && Outages.isTransient(failure))) {
-      setMissing(true);
-    }
-  }
-
-  private void setMissing(boolean value) {
-    if (missing != value) {
-      missing = value;
-      if (!value) {
-        // Assume that the server changed, because a MySQL restart can't be detected directly.
-        serverChanges.incrementAndGet();
-      }
-      missingChanged.run();
-    }
-  }
-
-  /**
-   * Returns whether the last attempt found the store missing or its database unavailable. May be
-   * called from any thread.
-   */
-  public boolean isMissing() {
-    return missing;
-  }
-
-  /** Sets the action to run when {@link #isMissing} changes. The action may block. */
-  public void whenMissingChanges(Runnable action) {
-    missingChanged = action;
   }
 
   /** Requests a recovery before the log is used again. */
@@ -369,7 +332,7 @@ public final class Failover {
   }
 
   /**
-   * Returns how many times the database server may have been restarted or replaced. May be called
+   * Returns how many times the database server has been found restarted or replaced. May be called
    * from any thread.
    */
   public int serverChanges() {

@@ -53,6 +53,7 @@ public final class HistoryExpiry {
   private final RevisionLog revisionLog;
   private final @Nullable HistoryConfig config;
   private final Sequencer sequencer;
+  private final BooleanSupplier foundNoSpace;
   private final BooleanSupplier responsible;
   private final PacedJob job;
   private final SteadyClock clock;
@@ -100,6 +101,7 @@ public final class HistoryExpiry {
    *
    * @param config null if this instance runs without a history, in which case any existing history
    *     expires
+   * @param foundNoSpace whether an append has run out of space since the last call
    * @param responsible whether this instance deletes expired rows; true if it is the leader or has
    *     its own history
    * @param readers an executor whose threads may block on the database
@@ -108,6 +110,7 @@ public final class HistoryExpiry {
       RevisionLog revisionLog,
       @Nullable HistoryConfig config,
       Sequencer sequencer,
+      BooleanSupplier foundNoSpace,
       BooleanSupplier responsible,
       Executor readers,
       ScheduledExecutorService timer) {
@@ -115,6 +118,7 @@ public final class HistoryExpiry {
         revisionLog,
         config,
         sequencer,
+        foundNoSpace,
         responsible,
         readers,
         timer,
@@ -125,6 +129,7 @@ public final class HistoryExpiry {
       RevisionLog revisionLog,
       @Nullable HistoryConfig config,
       Sequencer sequencer,
+      BooleanSupplier foundNoSpace,
       BooleanSupplier responsible,
       Executor readers,
       ScheduledExecutorService timer,
@@ -132,6 +137,7 @@ public final class HistoryExpiry {
     this.revisionLog = revisionLog;
     this.config = config;
     this.sequencer = sequencer;
+    this.foundNoSpace = foundNoSpace;
     this.responsible = responsible;
     this.job = new PacedJob(this::step, readers, timer);
     this.clock = clock;
@@ -213,7 +219,7 @@ public final class HistoryExpiry {
   private boolean isTooLarge(History history, HistoryConfig limits) throws LogException {
     // With a database server, shrinking the history wouldn't help, because the log can't reuse the
     // freed space.
-    boolean found = sequencer.foundNoSpace() && !(revisionLog instanceof SharedLog);
+    boolean found = foundNoSpace.getAsBoolean() && !(revisionLog instanceof SharedLog);
     if (found && shrinkTargetBytes == Long.MAX_VALUE) {
       shrinkTargetBytes = bytes - (bytes + 9) / 10;
     }

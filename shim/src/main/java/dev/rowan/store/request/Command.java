@@ -50,6 +50,11 @@ public sealed interface Command<R> {
     return OVERHEAD_BYTES;
   }
 
+  /** Returns whether a timer repeats the command. It usually changes nothing, and nobody waits. */
+  static boolean isPeriodic(Command<?> command) {
+    return command instanceof ExpireLeases || command instanceof Probe;
+  }
+
   /**
    * Returns whether a command renews a lease or a token. On a shared log, a renewal requires a
    * write.
@@ -104,6 +109,7 @@ public sealed interface Command<R> {
           LeaseRevoke _,
           Downgrade _,
           ExpireLeases _,
+          Probe _,
           Copy _,
           ListLeases _,
           MoveOwnership _,
@@ -186,6 +192,9 @@ public sealed interface Command<R> {
    * @param overdue how long ago a lease must have expired in order to be revoked
    */
   record ExpireLeases(int leasesMax, Duration overdue) implements Command<Integer> {}
+
+  /** Changes nothing, but makes the sequencer commit a batch. Responds with the revision. */
+  record Probe() implements Command<Long> {}
 
   /** A command that only a mirror uses. */
   sealed interface OfMirror<R> extends Command<R> {}

@@ -3,6 +3,7 @@ package dev.rowan.store.commit;
 import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.SharedLog;
+import dev.rowan.dialects.failover.FailoverLog;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -34,6 +35,13 @@ public final class InterceptedLog {
    */
   public static DatabaseLog shared(Handler calls) {
     return proxy(calls, DatabaseLog.class, SharedLog.class);
+  }
+
+  /**
+   * Returns a log that passes its calls to the handler, and has the type of a database server's.
+   */
+  public static DatabaseLog ofServer(Handler calls) {
+    return proxy(calls, DatabaseLog.class, FailoverLog.class);
   }
 
   private static DatabaseLog proxy(Handler calls, Class<?>... types) {

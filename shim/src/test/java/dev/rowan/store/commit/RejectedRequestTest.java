@@ -18,9 +18,6 @@ import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.PutResponse;
 import dev.rowan.store.apply.StoreState;
-import dev.rowan.store.apply.ValueCache;
-import dev.rowan.store.auth.AuthStore;
-import dev.rowan.store.auth.SimpleTokens;
 import dev.rowan.store.request.Command;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -167,19 +164,11 @@ final class RejectedRequestTest {
   }
 
   private static Sequencer sequencer(RevisionLog log) throws LogException {
-    SimpleTokens tokens = new SimpleTokens(Duration.ofMinutes(5), System::nanoTime, false);
-    StoreState loaded =
-        StoreState.load(
-            log,
-            new ValueCache(log, 1 << 20),
-            new AuthStore(tokens),
-            SmallStore.host(),
-            Duration.ZERO);
+    StoreState loaded = SmallStore.load(log);
     Sequencer sequencer =
         new Sequencer(
-            log,
+            SmallStore.writer(log, loaded, SmallStore.host()),
             loaded,
-            null,
             null,
             Identity.of(loaded.head().clusterId(), 1, 2),
             Duration.ofSeconds(30),

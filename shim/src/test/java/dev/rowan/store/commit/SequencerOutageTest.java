@@ -17,9 +17,6 @@ import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.store.apply.StoreState;
-import dev.rowan.store.apply.ValueCache;
-import dev.rowan.store.auth.AuthStore;
-import dev.rowan.store.auth.SimpleTokens;
 import dev.rowan.store.request.Command;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,10 +31,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests a database on which only reads or only writes fail, and how each kind of outage is
- * reported.
- */
+/** Tests commands and leases while appends fail. */
 final class SequencerOutageTest {
   private static final Duration LONGER_THAN_TTL = Duration.ofMillis(1500);
 
@@ -63,31 +57,6 @@ final class SequencerOutageTest {
 
       LeaseKeepAliveRequest renewal = LeaseKeepAliveRequest.newBuilder().setID(7).build();
       assertThat(sequencer.submit(new Command.LeaseKeepAlive(renewal)).get().getTTL()).isPositive();
-    }
-  }
-
-  @Test
-  void successfulWriteDoesNotClearReadOutage() throws Exception {
-    try (RevisionLog log = Endpoint.parse("", directory).open(true);
-        Sequencer sequencer = sequencer(log)) {
-      sequencer.readOutageLog().failed(unavailable());
-
-      put(sequencer);
-
-      assertThat(sequencer.readOutageLog().succeeded()).as("it lasted until now").isTrue();
-    }
-  }
-
-  @Test
-  void failedWritesDoNotStartReadOutage() throws Exception {
-    try (RevisionLog log = Endpoint.parse("", directory).open(true);
-        Sequencer sequencer = sequencer(log)) {
-      failures.set(3);
-
-      put(sequencer);
-
-      assertThat(failures).hasNegativeValue();
-      assertThat(sequencer.readOutageLog().succeeded()).as("there was one").isFalse();
     }
   }
 
@@ -211,19 +180,11 @@ final class SequencerOutageTest {
 
   private Sequencer sequencer(RevisionLog log, Duration timeout) throws LogException {
     RevisionLog failing = failing(log);
-    SimpleTokens tokens = new SimpleTokens(Duration.ofMinutes(5), System::nanoTime, false);
-    StoreState loaded =
-        StoreState.load(
-            failing,
-            new ValueCache(failing, 1 << 20),
-            new AuthStore(tokens),
-            SmallStore.host(),
-            Duration.ZERO);
+    StoreState loaded = SmallStore.load(failing);
     Sequencer sequencer =
         new Sequencer(
-            failing,
+            SmallStore.writer(failing, loaded, SmallStore.host()),
             loaded,
-            null,
             null,
             Identity.of(loaded.head().clusterId(), 1, term::get),
             timeout,

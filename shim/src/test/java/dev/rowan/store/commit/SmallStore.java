@@ -17,9 +17,12 @@ import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.auth.AuthStore;
 import dev.rowan.store.auth.SimpleTokens;
+import dev.rowan.store.compaction.RowRemoval;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.index.Garbage;
 import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.log.LogHealth;
+import dev.rowan.store.log.LogWriter;
 import dev.rowan.store.request.Command;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,7 +45,9 @@ public final class SmallStore implements AutoCloseable {
 
   public final RevisionLog log;
   public final StoreState state;
+  public final LogWriter writer;
   public final Sequencer sequencer;
+  public final RowRemoval removal;
   private final boolean hasHistory;
   private BiConsumer<KeyIndexView, List<Change>> listener = (view, changes) -> {};
 
@@ -84,25 +89,16 @@ public final class SmallStore implements AutoCloseable {
       throws LogException {
     this.log = log;
     this.hasHistory = history != null;
-    state =
-        StoreState.load(
-            log,
-            new ValueCache(log, 1 << 20),
-            new AuthStore(new SimpleTokens(Duration.ofMinutes(5), System::nanoTime, false)),
-            host(),
-            Duration.ZERO);
+    state = load(log);
+    Host host = Host.of(MemoryPool.ofProcess(), fatal);
+    writer = writer(log, state, host);
     sequencer =
         new Sequencer(
-            log,
-            state,
-            null,
-            null,
-            Identity.of(state.head().clusterId(), 1, 2),
-            CALL_MAX,
-            Host.of(MemoryPool.ofProcess(), fatal));
+            writer, state, null, Identity.of(state.head().clusterId(), 1, 2), CALL_MAX, host);
+    removal = new RowRemoval(log, state, sequencer, writer, host);
     state.setListener((view, changes) -> listener.accept(view, changes));
     if (history != null) {
-      sequencer.retainInHistory(history, _ -> true);
+      removal.retainInHistory(history, _ -> true);
     }
     sequencer.start();
   }
@@ -112,9 +108,26 @@ public final class SmallStore implements AutoCloseable {
     return Host.of(MemoryPool.ofProcess(), Assertions::fail);
   }
 
+  public static StoreState load(RevisionLog log) throws LogException {
+    return StoreState.load(
+        log,
+        new ValueCache(log, 1 << 20),
+        new AuthStore(new SimpleTokens(Duration.ofMinutes(5), System::nanoTime, false)),
+        host(),
+        Duration.ZERO);
+  }
+
+  /** Returns a writer for a log that cannot lose writes, in term 2. */
+  static LogWriter writer(RevisionLog log, StoreState state, Host host) {
+    var health =
+        new LogHealth(
+            log, () -> state.head().revision(), state.meta().leases(), 2, CALL_MAX, host.clock());
+    return new LogWriter(log, state, null, health, host);
+  }
+
   /** Runs one pruning step. */
-  public Sequencer.Pruned prune(Garbage garbage, int from, int to, long compactRevision) {
-    return await(sequencer.prune(garbage, from, to, compactRevision, sequencer.reloads()));
+  public RowRemoval.Pruned prune(Garbage garbage, int from, int to, long compactRevision) {
+    return await(removal.prune(garbage, from, to, compactRevision, removal.reloads()));
   }
 
   /** Deletes history rows between two batches, and returns how many were deleted. */

@@ -49,7 +49,7 @@ class PrunerTest {
       @Nullable Predicate<byte[]> kept) {
     return new Pruner(
         store.state.index(),
-        store.sequencer,
+        store.removal,
         timer,
         rowsMax,
         pace,

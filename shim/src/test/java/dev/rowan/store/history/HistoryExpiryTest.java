@@ -102,7 +102,15 @@ class HistoryExpiryTest {
       Executor readers,
       ScheduledThreadPoolExecutor timer,
       SteadyClock clock) {
-    return new HistoryExpiry(store.log, config, store.sequencer, () -> true, readers, timer, clock);
+    return new HistoryExpiry(
+        store.log,
+        config,
+        store.sequencer,
+        store.writer.health()::foundNoSpace,
+        () -> true,
+        readers,
+        timer,
+        clock);
   }
 
   private static HistoryConfig config(Duration retention, long quotaBytes) {

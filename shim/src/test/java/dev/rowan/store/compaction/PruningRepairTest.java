@@ -1,4 +1,4 @@
-package dev.rowan.store.commit;
+package dev.rowan.store.compaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
@@ -10,6 +10,8 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.harness.Suite;
+import dev.rowan.store.commit.InterceptedLog;
+import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Host;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -54,7 +56,7 @@ class PruningRepairTest {
     return new PruningRepair(
         store.log,
         store.state,
-        new RowRemoval(store.log, store.state, host.metrics()),
+        store.removal,
         serverChanges::get,
         step -> {
           var _ = released.join();

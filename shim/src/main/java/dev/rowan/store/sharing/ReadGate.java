@@ -1,14 +1,18 @@
-package dev.rowan.store.commit;
+package dev.rowan.store.sharing;
 
 import static java.util.stream.Collectors.groupingBy;
 
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.dialects.LogException;
+import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Deadlines;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.TimedCall;
 import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.log.LogHealth;
+import dev.rowan.store.log.LogReader;
+import dev.rowan.store.log.LogWriter;
 import dev.rowan.store.request.LinearizableRead;
 import dev.rowan.store.request.WaitingRead;
 import java.time.Duration;
@@ -51,6 +55,8 @@ public final class ReadGate implements AutoCloseable {
 
   private final KeyIndex index;
   private final Sequencer sequencer;
+  private final LogReader reader;
+  private final LogHealth health;
   private final Clock clock;
   private final long timeoutNanos;
   private final Supplier<Executor> home;
@@ -67,9 +73,12 @@ public final class ReadGate implements AutoCloseable {
    * Creates a gate without starting it. An unexpected exception in the gate is fatal to the store,
    * because linearizable reads depend on the gate.
    */
-  public ReadGate(KeyIndex index, Sequencer sequencer, Duration requestTimeout, Host host) {
+  public ReadGate(
+      KeyIndex index, Sequencer sequencer, LogWriter writer, Duration requestTimeout, Host host) {
     this.index = index;
     this.sequencer = sequencer;
+    this.reader = writer.reader();
+    this.health = writer.health();
     this.timeoutNanos = requestTimeout.toNanos();
     this.clock = host.clock();
     this.home = host.loop();
@@ -172,14 +181,10 @@ public final class ReadGate implements AutoCloseable {
 
   private void serve(List<WaitingRead> reads) throws InterruptedException {
     try {
-      awaitPosition(sequencer.positionToReach());
-      sequencer.readOutageLog().succeeded();
-    } catch (LogException e) {
-      sequencer.readOutageLog().failed(e);
-      retryLater(reads);
-      return;
-    } catch (ExecutionException | TimeoutException e) {
-      // The sequencer could not catch up, and has logged the reason.
+      awaitPosition(reader.queryHead(LogHealth.Call.READ));
+      health.succeeded(LogHealth.Call.READ);
+    } catch (LogException | ExecutionException | TimeoutException e) {
+      // The failure has already been recorded.
       retryLater(reads);
       return;
     }

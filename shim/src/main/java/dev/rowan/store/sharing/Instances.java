@@ -1,10 +1,10 @@
-package dev.rowan.store;
+package dev.rowan.store.sharing;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.SharedLog;
-import dev.rowan.store.host.Clock;
+import dev.rowan.store.log.LogHealth;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
@@ -24,12 +24,12 @@ import org.slf4j.LoggerFactory;
  * safe to run on two instances. If the leader doesn't revoke or prune, the other instances do so
  * after a delay.
  */
-final class Instances {
+public final class Instances {
   /**
    * The interval between an instance's heartbeats. Each heartbeat also fetches the list of live
    * instances.
    */
-  static final Duration ANNOUNCE_PERIOD = Duration.ofSeconds(3);
+  public static final Duration ANNOUNCE_PERIOD = Duration.ofSeconds(3);
 
   private static final Logger log = LoggerFactory.getLogger(Instances.class);
 
@@ -45,7 +45,6 @@ final class Instances {
   private final long id =
       ID_PREFIX << ID_RANDOM_BITS | new SecureRandom().nextLong(1L << ID_RANDOM_BITS);
   private final long memberId;
-  private final Clock clock;
   private final String name;
   private final Supplier<List<String>> clientUrls;
   private volatile List<InstanceRow> liveInstances;
@@ -61,13 +60,8 @@ final class Instances {
   @GuardedBy("this")
   private @Nullable LogException failure;
 
-  private volatile long announcedNanos;
-
-  /**
-   * Whether heartbeats have been failing for so long that the other instances consider this
-   * instance dead.
-   */
-  private volatile boolean stalled;
+  /** Receives the outcome of each heartbeat, once the store has been loaded. */
+  private volatile @Nullable LogHealth health;
 
   private final AtomicBoolean stepDownRequested = new AtomicBoolean();
 
@@ -75,14 +69,17 @@ final class Instances {
   @GuardedBy("this")
   private boolean left;
 
+  /** A request for a heartbeat. */
+  public interface Heartbeat {
+    /** Sends a heartbeat, unless one has been sent since the request. Blocks on the database. */
+    List<InstanceRow> send() throws LogException;
+  }
+
   private Instances(
       @Nullable SharedLog revisionLog,
       long memberId,
       String name,
-      Supplier<List<String>> clientUrls,
-      Clock clock) {
-    this.clock = clock;
-    announcedNanos = clock.nanoTime();
+      Supplier<List<String>> clientUrls) {
     this.revisionLog = revisionLog;
     this.memberId = memberId;
     this.name = name;
@@ -97,14 +94,13 @@ final class Instances {
    * @param clientUrls supplies the URLs at which clients reach this instance; called for each
    *     heartbeat
    */
-  static Instances join(
+  public static Instances join(
       @Nullable SharedLog revisionLog,
       long memberId,
       String name,
-      Supplier<List<String>> clientUrls,
-      Clock clock)
+      Supplier<List<String>> clientUrls)
       throws LogException {
-    var instances = new Instances(revisionLog, memberId, name, clientUrls, clock);
+    var instances = new Instances(revisionLog, memberId, name, clientUrls);
     List<InstanceRow> _ = instances.nextHeartbeat().send();
     return instances;
   }
@@ -117,7 +113,7 @@ final class Instances {
    * Requests a heartbeat, which marks this instance as alive in the database and fetches the list
    * of live instances. Requests that are made before a heartbeat starts all share its outcome.
    */
-  InstanceCluster.Heartbeat nextHeartbeat() {
+  public Heartbeat nextHeartbeat() {
     long before = lastStartedHeartbeat;
     return () -> announceAfter(before);
   }
@@ -146,33 +142,28 @@ final class Instances {
       }
       liveInstances = revisionLog == null ? List.of(self()) : revisionLog.announce(self());
       failure = null;
-      announcedNanos = clock.nanoTime();
-      stalled = false;
     } catch (LogException e) {
       failure = e;
-      // A full disk doesn't count as a stall, because clients must still be able to reach the
-      // instance to read and to compact.
-      if (!stalled
-          && !(e instanceof LogException.Full)
-          && clock.nanoTime() - announcedNanos >= SharedLog.INSTANCE_TTL.toNanos()) {
-        stalled = true;
-        log.atWarn()
-            .addKeyValue("error", e.getMessage())
-            .log("the database commits nothing, so this instance is not ready");
-      }
+    }
+    LogHealth observer = health;
+    if (observer != null && failure != null) {
+      observer.failed(LogHealth.Call.HEARTBEAT, failure);
+    } else if (observer != null) {
+      observer.succeeded(LogHealth.Call.HEARTBEAT);
     }
   }
 
   /**
-   * Makes a leader join again with its next heartbeat, so that another instance leads. Heartbeats
-   * alone don't show that an instance can still back up and compact the store.
+   * Reports the heartbeats to the log's health. A leader that is stuck joins again with its next
+   * heartbeat, so that another instance backs up and compacts the store.
    */
-  void stepDown() {
-    stepDownRequested.set(true);
+  public void connect(LogHealth logHealth) {
+    health = logHealth;
+    logHealth.whenStuck(() -> stepDownRequested.set(true));
   }
 
   /** Sends a heartbeat, and returns false if it failed. Blocks on the database. */
-  boolean tryAnnounce() {
+  public boolean tryAnnounce() {
     try {
       List<InstanceRow> _ = nextHeartbeat().send();
       return true;
@@ -184,17 +175,12 @@ final class Instances {
     }
   }
 
-  /** Returns whether the database has failed to commit the most recent heartbeats. */
-  boolean isStalled() {
-    return stalled;
-  }
-
-  long id() {
+  public long id() {
     return id;
   }
 
   /** Fails if a live instance runs a version that can't share the database with this one. */
-  void checkVersions() throws LogException {
+  public void checkVersions() throws LogException {
     for (InstanceRow instance : liveInstances) {
       if (instance.id() >>> ID_RANDOM_BITS != ID_PREFIX) {
         throw new LogException.Corrupt(
@@ -211,27 +197,27 @@ final class Instances {
    * Returns the live instances in the order in which they joined. The list always includes this
    * instance.
    */
-  List<InstanceRow> liveInstances() {
+  public List<InstanceRow> liveInstances() {
     return liveInstances;
   }
 
   /** Returns whether other instances can share the log. */
-  boolean shared() {
+  public boolean shared() {
     return revisionLog != null;
   }
 
   /** Returns whether this is the only live instance. */
-  boolean isOnlyInstance() {
+  public boolean isOnlyInstance() {
     return liveInstances.size() == 1;
   }
 
   /** Returns whether this instance is the leader. */
-  boolean leads() {
+  public boolean leads() {
     return liveInstances.getFirst().id() == id;
   }
 
   /** Returns the member id of the leader. */
-  long leaderId() {
+  public long leaderId() {
     return liveInstances.getFirst().memberId();
   }
 
@@ -239,7 +225,7 @@ final class Instances {
    * Removes this instance from the list, so that the other instances don't wait for its heartbeat
    * to expire. Ignores any failure. Blocks on the database.
    */
-  synchronized void leave() {
+  public synchronized void leave() {
     left = true;
     try {
       if (revisionLog != null) {

@@ -1,11 +1,14 @@
-package dev.rowan.store.commit;
+package dev.rowan.store.sharing;
 
-import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.SharedLog;
+import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.index.KeyIndex;
+import dev.rowan.store.log.LogHealth;
+import dev.rowan.store.log.LogReader;
+import dev.rowan.store.log.LogWriter;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -40,21 +43,15 @@ public final class LogPoller implements AutoCloseable {
    */
   private static final int PAUSE_DIVISOR = 20;
 
-  /** How long an instance may be behind the log without advancing before it counts as stuck. */
-  private static final Duration STUCK_AFTER = Duration.ofSeconds(15);
-
   private final SharedLog revisionLog;
   private final KeyIndex index;
   private final Sequencer sequencer;
   private final Consumer<Throwable> fatal;
   private final Thread thread;
   private final Clock clock;
-  private final Runnable stuck;
+  private final LogReader reader;
+  private final LogHealth health;
 
-  /** The position at which this instance fell behind, or -1 if it is up to date. */
-  private long behindAt = -1;
-
-  private long behindNanos;
   private long foundNanos;
   private long notifiedNanos;
   private volatile long notified;
@@ -65,12 +62,11 @@ public final class LogPoller implements AutoCloseable {
   /**
    * Creates a poller without starting it. An unexpected exception in the poller is fatal to the
    * store, because watchers would stop receiving events.
-   *
-   * @param stuck called periodically while this instance fails to read the appends of the others
    */
   public LogPoller(
-      SharedLog revisionLog, KeyIndex index, Sequencer sequencer, Host host, Runnable stuck) {
-    this.stuck = stuck;
+      SharedLog revisionLog, KeyIndex index, Sequencer sequencer, LogWriter writer, Host host) {
+    this.reader = writer.reader();
+    this.health = writer.health();
     this.clock = host.clock();
     foundNanos = clock.nanoTime();
     notifiedNanos = foundNanos - PAUSE_MAX.toNanos();
@@ -92,10 +88,10 @@ public final class LogPoller implements AutoCloseable {
         if (position == SharedLog.NO_NOTIFICATION) {
           pollHead();
         } else {
-          sequencer.grace().headReceived();
+          health.succeeded(LogHealth.Call.POLL);
           notifiedNanos = clock.nanoTime();
           notified = position;
-          checkProgress(position);
+          health.positions(position, index.view().position());
           startCatchUp();
         }
       }
@@ -116,10 +112,10 @@ public final class LogPoller implements AutoCloseable {
 
   private void pollHead() {
     try {
-      sequencer.grace().headRequested();
-      long position = sequencer.positionToReach();
-      sequencer.grace().headReceived();
-      checkProgress(position);
+      health.pollBegins();
+      long position = reader.queryHead(LogHealth.Call.POLL);
+      health.succeeded(LogHealth.Call.POLL);
+      health.positions(position, index.view().position());
       if (position > index.view().position()) {
         // Queue at most one sync. Otherwise, syncs would pile up ahead of the writes during a long
         // recovery.
@@ -134,20 +130,6 @@ public final class LogPoller implements AutoCloseable {
       }
     } catch (LogException e) {
       log.atDebug().addKeyValue("error", e.getMessage()).log("cannot read the head of the log");
-    }
-  }
-
-  private void checkProgress(long logPosition) {
-    long own = index.view().position();
-    // A log that has diverged stops all instances alike, until they have recovered.
-    if (logPosition <= own || logPosition == Long.MAX_VALUE) {
-      behindAt = -1;
-    } else if (behindAt != own) {
-      behindAt = own;
-      behindNanos = clock.nanoTime();
-    } else if (clock.since(behindNanos).compareTo(STUCK_AFTER) >= 0) {
-      behindAt = -1;
-      stuck.run();
     }
   }
 
@@ -170,18 +152,6 @@ public final class LogPoller implements AutoCloseable {
                 startCatchUp();
               }
             });
-  }
-
-  /**
-   * Returns the position to read up to, which is normally that of the log's head. If the log has
-   * diverged from the known head, returns the maximum value, so that the sequencer determines the
-   * cause.
-   *
-   * @param known this instance's head, which must have been read before the log's head
-   */
-  static long positionToReach(Head known, Head log) {
-    boolean replaced = log.position() == known.position() && log.token() != known.token();
-    return log.position() < known.position() || replaced ? Long.MAX_VALUE : log.position();
   }
 
   @Override

@@ -1,4 +1,4 @@
-package dev.rowan.store.commit;
+package dev.rowan.store.compaction;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.CommitLog;

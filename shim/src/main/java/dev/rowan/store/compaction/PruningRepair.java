@@ -1,9 +1,10 @@
-package dev.rowan.store.commit;
+package dev.rowan.store.compaction;
 
 import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogMaintenance;
 import dev.rowan.store.apply.StoreState;
+import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.host.Host;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -65,15 +66,17 @@ public final class PruningRepair {
     this.host = host;
   }
 
-  boolean isDue() {
+  private boolean isDue() {
     return repaired != serverChanges.getAsInt();
   }
 
-  /** Starts the repair in the background if it is due. */
-  void startIfDue() {
-    if (isDue()) {
+  /** Starts the repair in the background if it is due, and returns whether it is. */
+  public boolean startIfDue() {
+    boolean due = isDue();
+    if (due) {
       start();
     }
+    return due;
   }
 
   private synchronized void start() {
@@ -90,8 +93,7 @@ public final class PruningRepair {
 
   /** Waits briefly for the repair, and fails if it still hasn't completed. */
   public void await() throws LogException {
-    if (isDue()) {
-      start(); // Start the repair here, because an idle sequencer won't wake up to start it.
+    if (startIfDue()) {
       running.copy().completeOnTimeout(null, WAIT_MAX.toNanos(), TimeUnit.NANOSECONDS).join();
     }
     if (isDue()) {

@@ -1,4 +1,4 @@
-package dev.rowan.store.commit;
+package dev.rowan.store.sharing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

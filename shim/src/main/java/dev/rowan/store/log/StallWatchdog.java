@@ -1,4 +1,4 @@
-package dev.rowan.store.commit;
+package dev.rowan.store.log;
 
 import dev.rowan.store.host.Clock;
 import java.time.Duration;

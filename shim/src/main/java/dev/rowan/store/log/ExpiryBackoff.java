@@ -1,4 +1,4 @@
-package dev.rowan.store.commit;
+package dev.rowan.store.log;
 
 import dev.rowan.dialects.Batch;
 import dev.rowan.store.host.Clock;
@@ -65,6 +65,11 @@ final class ExpiryBackoff {
     if (deletions > DELETIONS_ALWAYS_TRIED) {
       unconfirmed = deletions;
     }
+  }
+
+  /** Forgets the latest failure, because its probe can't succeed. */
+  void discardUnconfirmed() {
+    unconfirmed = 0;
   }
 
   void appended(Batch batch) {

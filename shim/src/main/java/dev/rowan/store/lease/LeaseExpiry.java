@@ -1,4 +1,4 @@
-package dev.rowan.store.commit;
+package dev.rowan.store.lease;
 
 import dev.rowan.store.model.Leadership;
 import dev.rowan.store.request.Command;

@@ -1,0 +1,46 @@
+package dev.rowan.store.log;
+
+import dev.rowan.store.lease.Lessor;
+
+/**
+ * Compensates leases for the time in which clients couldn't renew them (L-8). Runs on the
+ * sequencer's thread.
+ *
+ * <pre>
+ * time     0 s              40                 42
+ * work     starts, hangs    fails              an append succeeds
+ * leases                    extended by 40 s   extended by 2 s
+ * </pre>
+ */
+final class LeaseGrace {
+  private final Lessor leases;
+
+  /** The point in time up to which leases have been extended. */
+  private long extendedUntilNanos;
+
+  /** The term in which leases were last reset to their full TTL. */
+  private long term;
+
+  LeaseGrace(Lessor leases, long term, long nowNanos) {
+    this.leases = leases;
+    this.term = term;
+    extendedUntilNanos = nowNanos;
+  }
+
+  /** Extends leases by an outage so far, without counting any of it twice. */
+  void extend(long sinceNanos, long nowNanos) {
+    leases.extendAll(Math.min(nowNanos - sinceNanos, nowNanos - extendedUntilNanos));
+    extendedUntilNanos = nowNanos;
+  }
+
+  /**
+   * Resets every lease to its full TTL if the term has changed, as etcd does, because renewals may
+   * have failed while there was no leader.
+   */
+  void enterTerm(long current) {
+    if (current != term) {
+      term = current;
+      leases.renewAll();
+    }
+  }
+}
