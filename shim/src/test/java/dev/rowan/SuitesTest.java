@@ -121,13 +121,7 @@ final class SuitesTest {
   @Test
   void testsWaitForConditionsInsteadOfSleeping() {
     assertThat(matching("\\.sleep\\(|\\bpark(Nanos|Until)\\("))
-        .containsExactlyInAnyOrder(
-            "FaultyCalls.java",
-            "Faults.java",
-            "TcpProxy.java",
-            "SlowLink.java",
-            "DatabaseLink.java",
-            "Caller.java");
+        .containsExactlyInAnyOrder("FaultyCalls.java", "Faults.java", "Flow.java", "Caller.java");
     assertThat(
             matching(
                 "\\.until\\(\\s*\\(\\) ->\\s*(System\\.(nanoTime|currentTimeMillis)|Instant\\.now|since\\()"))

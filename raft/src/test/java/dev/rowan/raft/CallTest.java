@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.PeerProxy;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.Suite;
-import dev.rowan.harness.TcpProxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -212,8 +212,8 @@ class CallTest {
   void callOutcomeIsUnknownOnlyIfSentBeforePartition() throws Exception {
     InetSocketAddress listen = Ports.freeAddress();
     InetSocketAddress first = Ports.freeAddress();
-    try (TcpProxy proxy = new TcpProxy(listen);
-        TcpProxy back = new TcpProxy(first);
+    try (PeerProxy proxy = new PeerProxy(listen);
+        PeerProxy back = new PeerProxy(first);
         Cluster cluster = new Cluster(directory)) {
       cluster.register(1, first, back.address());
       cluster.register(2, listen, proxy.address());

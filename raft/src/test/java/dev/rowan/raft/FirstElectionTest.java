@@ -2,8 +2,8 @@ package dev.rowan.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.PeerProxy;
 import dev.rowan.harness.Ports;
-import dev.rowan.harness.TcpProxy;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,8 +22,8 @@ class FirstElectionTest {
   void firstElectionStartsAsSoonAsMajorityIsRunning() throws Exception {
     InetSocketAddress listen = Ports.freeAddress();
     InetSocketAddress second = Ports.freeAddress();
-    try (TcpProxy proxy = new TcpProxy(listen);
-        TcpProxy back = new TcpProxy(second);
+    try (PeerProxy proxy = new PeerProxy(listen);
+        PeerProxy back = new PeerProxy(second);
         Cluster cluster = new Cluster(directory).timing(LONG_ELECTIONS)) {
       proxy.cut(2);
       cluster.register(1, listen, proxy.address());

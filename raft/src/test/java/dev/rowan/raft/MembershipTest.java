@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.harness.Directories;
+import dev.rowan.harness.PeerProxy;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.Suite;
-import dev.rowan.harness.TcpProxy;
 import dev.rowan.raft.files.RaftDirectory;
 import dev.rowan.raft.files.ReceivedSnapshot;
 import java.net.InetAddress;
@@ -90,7 +90,7 @@ class MembershipTest {
       CompletableFuture<Void> added = cluster.member(1).addLearner(2, address);
       assertThatThrownBy(() -> added.get(1, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
 
-      try (TcpProxy proxy = new TcpProxy(slow, cluster.member(2).address())) {
+      try (PeerProxy proxy = new PeerProxy(slow, cluster.member(2).address())) {
         Cluster.get(added);
 
         assertThat(cluster.member(1).peers())
@@ -179,7 +179,7 @@ class MembershipTest {
     try (Cluster cluster = new Cluster(directory).timing(Cluster.PATIENT).begin(3)) {
       long follower = cluster.aFollower();
       long leader = cluster.awaitLeader();
-      try (TcpProxy proxy = new TcpProxy(cluster.member(follower).address())) {
+      try (PeerProxy proxy = new PeerProxy(cluster.member(follower).address())) {
         InetSocketAddress moved = proxy.address();
         Cluster.get(cluster.member(leader).changeAddress(follower, Cluster.text(moved)));
 

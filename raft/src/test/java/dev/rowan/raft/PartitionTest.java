@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.PeerProxy;
 import dev.rowan.harness.Ports;
-import dev.rowan.harness.TcpProxy;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class PartitionTest {
   @TempDir Path directory;
-  private final Map<Long, TcpProxy> proxies = new TreeMap<>();
+  private final Map<Long, PeerProxy> proxies = new TreeMap<>();
   private Cluster cluster;
 
   @BeforeEach
@@ -34,7 +34,7 @@ class PartitionTest {
     cluster = new Cluster(directory);
     for (long id = 1; id <= 3; id++) {
       InetSocketAddress listen = Ports.freeAddress();
-      TcpProxy proxy = new TcpProxy(listen);
+      PeerProxy proxy = new PeerProxy(listen);
       proxies.put(id, proxy);
       cluster.register(id, listen, proxy.address());
     }
@@ -51,7 +51,7 @@ class PartitionTest {
   @AfterEach
   void close() throws Exception {
     cluster.close();
-    for (TcpProxy proxy : proxies.values()) {
+    for (PeerProxy proxy : proxies.values()) {
       proxy.close();
     }
   }
@@ -67,7 +67,7 @@ class PartitionTest {
   }
 
   private void heal() {
-    proxies.values().forEach(TcpProxy::heal);
+    proxies.values().forEach(PeerProxy::heal);
   }
 
   private long awaitOtherLeader(long old) {
@@ -180,7 +180,7 @@ class PartitionTest {
         expected.add(text);
       }
       Cluster.get(proposed.get(round * 50 + 5));
-      for (TcpProxy proxy : proxies.values()) {
+      for (PeerProxy proxy : proxies.values()) {
         proxy.cut(follower);
         proxy.heal();
       }

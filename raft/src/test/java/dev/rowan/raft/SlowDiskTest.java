@@ -3,8 +3,8 @@ package dev.rowan.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.PeerProxy;
 import dev.rowan.harness.Ports;
-import dev.rowan.harness.TcpProxy;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests three members, some of whose disks block in fsync until the test releases them. */
 class SlowDiskTest {
   @TempDir Path directory;
-  private final Map<Long, TcpProxy> proxies = new TreeMap<>();
+  private final Map<Long, PeerProxy> proxies = new TreeMap<>();
   private final HeldDisk disk = new HeldDisk();
   private Cluster cluster;
   private long leader;
@@ -35,7 +35,7 @@ class SlowDiskTest {
     cluster = new Cluster(directory).timing(Cluster.PATIENT);
     for (long id = 1; id <= 3; id++) {
       InetSocketAddress listen = Ports.freeAddress();
-      TcpProxy proxy = new TcpProxy(listen);
+      PeerProxy proxy = new PeerProxy(listen);
       proxies.put(id, proxy);
       cluster.register(id, listen, proxy.address());
     }
@@ -52,7 +52,7 @@ class SlowDiskTest {
   void close() throws Exception {
     disk.release();
     cluster.close();
-    for (TcpProxy proxy : proxies.values()) {
+    for (PeerProxy proxy : proxies.values()) {
       proxy.close();
     }
   }

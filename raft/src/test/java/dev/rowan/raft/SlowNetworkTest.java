@@ -2,9 +2,9 @@ package dev.rowan.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.PeerProxy;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.Suite;
-import dev.rowan.harness.TcpProxy;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,7 +21,7 @@ class SlowNetworkTest {
   private static final long BYTES_PER_SECOND = 2_000_000;
 
   @TempDir Path directory;
-  private final List<TcpProxy> proxies = new ArrayList<>();
+  private final List<PeerProxy> proxies = new ArrayList<>();
   private Cluster cluster;
 
   @BeforeEach
@@ -33,7 +33,7 @@ class SlowNetworkTest {
                     Duration.ofMillis(50), Duration.ofSeconds(1), Cluster.PATIENCE));
     for (long id = 1; id <= 3; id++) {
       InetSocketAddress listen = Ports.freeAddress();
-      TcpProxy proxy = new TcpProxy(listen);
+      PeerProxy proxy = new PeerProxy(listen);
       proxy.limitBandwidth(BYTES_PER_SECOND);
       proxies.add(proxy);
       cluster.register(id, listen, proxy.address());
@@ -46,7 +46,7 @@ class SlowNetworkTest {
   @AfterEach
   void close() throws Exception {
     cluster.close();
-    for (TcpProxy proxy : proxies) {
+    for (PeerProxy proxy : proxies) {
       proxy.close();
     }
   }

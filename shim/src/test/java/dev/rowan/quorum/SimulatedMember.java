@@ -3,8 +3,8 @@ package dev.rowan.quorum;
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
+import dev.rowan.harness.PeerProxy;
 import dev.rowan.harness.Ports;
-import dev.rowan.harness.TcpProxy;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftMember;
 import dev.rowan.server.LocalServer;
@@ -35,7 +35,7 @@ final class SimulatedMember implements AutoCloseable {
       new RaftConfig.Limits(1 << 16, 100, 1 << 20, 4, 1, 1 << 10);
 
   final String name;
-  final TcpProxy proxy;
+  final PeerProxy proxy;
   final Path directory;
   private final List<String> flags;
   private final InetSocketAddress listen = Ports.freeAddress();
@@ -61,7 +61,7 @@ final class SimulatedMember implements AutoCloseable {
     this.name = name;
     this.flags = flags;
     directory = parent.resolve(name);
-    proxy = new TcpProxy(listen);
+    proxy = new PeerProxy(listen);
   }
 
   String url() {

@@ -13,8 +13,9 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.ScannedLog;
 import dev.rowan.dialects.SharedLog;
-import dev.rowan.dialects.server.DatabaseLink;
 import dev.rowan.harness.Suite;
+import dev.rowan.harness.TcpProxy;
+import dev.rowan.harness.TcpProxy.Route;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.ExecutorService;
@@ -31,6 +32,8 @@ final class MysqlPauseTest {
    */
   private static final long STOPS_AFTER = 1L << 20;
 
+  private final Route route = new Route();
+
   /**
    * The maximum time that other instances may be blocked, which is less than the request timeout.
    */
@@ -40,10 +43,10 @@ final class MysqlPauseTest {
   void locksOfStalledInstanceAreReleasedQuickly() throws Exception {
     String database = Server.newDatabase();
     try (RevisionLog log = Server.open(database);
-        DatabaseLink proxy = new DatabaseLink(Server.host());
+        TcpProxy proxy = TcpProxy.to(Server.host(), route);
         RevisionLog paused = Server.open(proxy.host(), database, Server.login());
         ExecutorService threads = Executors.newSingleThreadExecutor()) {
-      proxy.blockRequestsAfter(STOPS_AFTER);
+      route.requests().holdAfter(STOPS_AFTER);
       Batch large = largeBatch(new Batches(log.head()));
       Batches batches = new Batches(log.head());
       LogRow row = batches.put("a", "1");
@@ -52,13 +55,13 @@ final class MysqlPauseTest {
             paused.append(large);
             return paused;
           });
-      await().until(proxy::isBlocked);
+      await().until(route.requests()::isHeld);
 
       long started = System.nanoTime();
       log.append(batches.next(row));
 
       assertThat(Duration.ofNanos(System.nanoTime() - started)).isLessThan(OTHERS_WAIT_MAX);
-      proxy.open();
+      route.restore();
       assertThatThrownBy(appending::get).hasCauseInstanceOf(LogException.class);
       assertThatThrownBy(() -> paused.append(large)).isInstanceOf(LogException.Conflict.class);
       assertThat(ScannedLog.from(log).rows()).containsExactly(row);
@@ -71,21 +74,21 @@ final class MysqlPauseTest {
     String database = Server.newDatabase();
     try (ExecutorService threads = Executors.newSingleThreadExecutor();
         RevisionLog log = Server.open(database);
-        DatabaseLink link = new DatabaseLink(Server.host());
+        TcpProxy link = TcpProxy.to(Server.host(), route);
         SharedLog slow = Server.open(link.host(), database, Server.login())) {
       Batches batches = new Batches(log.head());
       Head known = batches.head();
       for (int i = 0; i < 30; i++) {
         log.append(batches.next(batches.put("large", "v".repeat(1_000_000))));
       }
-      link.limitResponses(2_000_000);
+      route.responses().limit(2_000_000);
       var locking = threads.submit(() -> slow.acquireWriteLockForRetry(known, 100));
-      await().until(() -> link.responseBytes() > 1_000_000);
+      await().until(() -> route.responses().bytes() > 1_000_000);
 
       log.append(batches.next(batches.put("a", "1")));
 
       assertThat(locking).isNotDone();
-      link.open();
+      route.restore();
       assertThat(locking.get().rows()).isNotEmpty();
       slow.releaseWriteLock();
     }

@@ -8,7 +8,10 @@ import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
+import dev.rowan.harness.Flow;
 import dev.rowan.harness.Suite;
+import dev.rowan.harness.TcpProxy;
+import dev.rowan.harness.TcpProxy.Route;
 import java.io.IOException;
 import java.sql.Connection;
 import java.time.Duration;
@@ -24,6 +27,7 @@ import org.slf4j.LoggerFactory;
 @Suite.Failover
 final class PostgresFailoverTest {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresFailoverTest.class);
+  private final Route route = new Route();
 
   /**
    * Rowan needs up to 11 s to recover; the rest is a margin for slow machines. Without Rowan's
@@ -98,7 +102,8 @@ final class PostgresFailoverTest {
   void unresponsiveHostIsSkipped() throws Exception {
     // Create the database first, so that the test waits for the unresponsive host only once.
     open(Server.host()).close();
-    try (Relay silent = Relay.silent();
+    route.set(Flow.Mode.HOLD);
+    try (TcpProxy silent = TcpProxy.to(Server.port(), route);
         RevisionLog log = open(silent.host() + "," + Server.host())) {
       Batches batches = new Batches(log.head());
       log.append(batches.next(batches.put("a", "1")));
@@ -109,13 +114,13 @@ final class PostgresFailoverTest {
 
   @Test
   void logFailsOverWithinSecondsWhenHostBecomesUnreachable() throws Exception {
-    try (Relay first = Relay.open();
+    try (TcpProxy first = TcpProxy.to(Server.port(), route);
         RevisionLog log = open(first.host() + "," + Server.host())) {
       Batches batches = new Batches(log.head());
       log.append(batches.next(batches.put("a", "1")));
       Batch waiting = batches.next(batches.put("b", "1"));
 
-      first.vanish();
+      route.set(Flow.Mode.HOLD);
 
       await().atMost(SOON).until(() -> appends(log, waiting));
       assertThat(log.head()).isEqualTo(batches.head());
@@ -125,7 +130,7 @@ final class PostgresFailoverTest {
   /** A host name may resolve to several servers, or to both IPv4 and IPv6 addresses. */
   @Test
   void everyAddressOfAHostNameIsTried() throws Exception {
-    try (Relay second = Relay.open();
+    try (TcpProxy second = TcpProxy.to(Server.port(), route);
         RevisionLog log = open(TwoAddresses.HOST + ":" + second.port())) {
       assertThat(log.head().revision()).isEqualTo(1);
     }
@@ -134,7 +139,7 @@ final class PostgresFailoverTest {
   @Test
   void serverErrorIsReportedInPreferenceToConnectionFailure() throws IOException {
     String closed;
-    try (Relay relay = Relay.open()) {
+    try (TcpProxy relay = TcpProxy.to(Server.port(), route)) {
       closed = relay.host();
     }
 

@@ -14,11 +14,12 @@ import dev.rowan.dialects.LoadedLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.SharedLog;
-import dev.rowan.dialects.server.DatabaseLink;
 import dev.rowan.dialects.server.ServerDatabase;
 import dev.rowan.dialects.server.ServerLogContract;
 import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.harness.Suite;
+import dev.rowan.harness.TcpProxy;
+import dev.rowan.harness.TcpProxy.Route;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -280,18 +281,19 @@ final class PostgresLogTest extends ServerLogContract {
     for (int i = 0; i < 15; i++) {
       log.append(batches.next(batches.put("large", "v".repeat(1_000_000))));
     }
+    var route = new Route();
     try (ExecutorService threads = Executors.newSingleThreadExecutor();
-        DatabaseLink link = new DatabaseLink(Server.host());
+        TcpProxy link = TcpProxy.to(Server.host(), route);
         SharedLog lost = Server.open(link.host(), database, login)) {
-      link.blockResponsesAfter(1_000_000);
+      route.responses().holdAfter(1_000_000);
       var locking = threads.submit(() -> lost.acquireWriteLock(known, 100));
-      await().until(link::isBlocked);
-      link.blockRequestsAfter(0);
+      await().until(route.responses()::isHeld);
+      route.requests().holdAfter(0);
 
       await().until(() -> take(log) != null);
 
       log.releaseWriteLock();
-      link.open();
+      route.restore();
       assertThat(locking.get()).isNull();
     }
   }

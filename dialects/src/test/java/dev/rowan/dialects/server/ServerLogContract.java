@@ -27,6 +27,8 @@ import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.dialects.failover.Primary;
 import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.harness.Seed;
+import dev.rowan.harness.TcpProxy;
+import dev.rowan.harness.TcpProxy.Route;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -490,19 +492,20 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
 
   /** Stalls the link in the middle of the call's response, and then aborts the call. */
   private void assertAbortsStalledCall(LogCall call, Consumer<FailoverLog> abort) throws Exception {
+    var route = new Route();
     try (ExecutorService threads = Executors.newCachedThreadPool();
-        DatabaseLink link = new DatabaseLink(host());
+        TcpProxy link = TcpProxy.to(host(), route);
         FailoverLog stalled = databaseWithLongTimeouts(link.host()).openLog()) {
-      link.blockResponsesAfter(STALLED_KEY_BYTES / 2);
+      route.responses().holdAfter(STALLED_KEY_BYTES / 2);
       Future<?> calling = threads.submit(() -> call.on(stalled));
-      await().until(link::isBlocked);
+      await().until(route.responses()::isHeld);
 
       Future<?> aborting = threads.submit(() -> abort.accept(stalled));
 
       try {
         await().until(() -> aborting.isDone() && calling.isDone());
       } finally {
-        link.open();
+        route.restore();
       }
       aborting.get();
       assertThatThrownBy(calling::get).hasCauseInstanceOf(LogException.Unavailable.class);

@@ -1,170 +1,226 @@
 package dev.rowan.harness;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
-import java.io.DataInputStream;
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.nio.ByteBuffer;
-import java.util.Map;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.IntConsumer;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
 
 /**
- * A proxy in front of a quorum member. It can partition that member from some or all of its peers,
- * heal the partition, and limit bandwidth. It drops reverse connections, which a member opens for a
- * peer that can't reach it, because they would bypass the partition.
+ * A TCP proxy on the loopback interface. The {@link Flow}s of a connection decide how its bytes are
+ * forwarded. Thread-safe.
  */
 public final class TcpProxy implements AutoCloseable {
+  private static final int CHUNK_BYTES = 16 << 10;
+
+  /** A larger receive buffer would absorb whole messages, and hide a stall from the sender. */
+  private static final int RECEIVE_BYTES = 64 << 10;
+
   /**
-   * The offset of the connecting member's ID in its first frame. It follows the frame's header, the
-   * protocol's magic number and the cluster ID. The ID is absent if the caller only asks for the
-   * member's identity.
+   * Virtual threads would be starved while a test's clients retry against a server that is down.
    */
-  private static final int CALLER_OFFSET = 4 + 1 + 3 * 8;
+  private static final ThreadFactory THREADS = Thread.ofPlatform().daemon().name("proxy").factory();
 
-  private static final int KIND_OFFSET = 4;
-
-  private static final byte CALL_BACK = 19;
-
-  private static final int BUFFER_BYTES = 1 << 16;
-
-  private final ServerSocket listening;
+  private final ServerSocket listener;
   private final InetSocketAddress target;
+  private final Router router;
+  private final Set<Link> links = ConcurrentHashMap.newKeySet();
+  private final Set<Route> used = ConcurrentHashMap.newKeySet();
 
-  /** The open connections, each with the ID of the member that opened it. */
-  private final Map<Socket, Long> open = new ConcurrentHashMap<>();
-
-  private final Set<Long> blocked = ConcurrentHashMap.newKeySet();
-
-  /** The bandwidth towards the member in bytes per second, or 0 for no limit. */
-  private volatile long rate;
-
-  /** The time at which all data in transit to the member will have arrived. */
-  @GuardedBy("this")
-  private long freeNanos = System.nanoTime();
-
-  public TcpProxy(InetSocketAddress target) throws IOException {
-    this(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()), target);
-  }
-
-  /**
-   * Creates a proxy on an existing socket, starting with any connections that are already in its
-   * backlog.
-   */
-  public TcpProxy(ServerSocket listening, InetSocketAddress target) {
-    this.listening = listening;
-    this.target = target;
-    Thread.ofVirtual().start(this::accept);
-  }
-
-  public InetSocketAddress address() {
-    return new InetSocketAddress(listening.getInetAddress(), listening.getLocalPort());
-  }
-
-  /** Limits the bandwidth towards the member. All connections share the limit. */
-  public void limitBandwidth(long bytesPerSecond) throws IOException {
-    // Keep the receive buffer small, because a large one would absorb whole messages instantly and
-    // hide the bandwidth limit.
-    listening.setReceiveBufferSize(BUFFER_BYTES);
-    rate = bytesPerSecond;
-  }
-
-  private void throttle(int bytes) {
-    long arrival;
-    synchronized (this) {
-      long begin = Math.max(freeNanos, System.nanoTime());
-      freeNanos = begin + (rate == 0 ? 0 : bytes * 1_000_000_000L / rate);
-      arrival = freeNanos;
+  /** The flows for the two directions of a connection. */
+  public record Route(Flow requests, Flow responses) {
+    public Route() {
+      this(new Flow(), new Flow());
     }
-    for (long left = arrival - System.nanoTime(); left > 0; left = arrival - System.nanoTime()) {
-      LockSupport.parkNanos(left);
+
+    /** Returns a route that delays all bytes, without reducing the bandwidth. */
+    public static Route withRoundTrip(Duration time) {
+      return new Route(new Flow(time.dividedBy(2)), new Flow(time.dividedBy(2)));
+    }
+
+    public void set(Flow.Mode mode) {
+      requests.set(mode);
+      responses.set(mode);
+    }
+
+    /** Ends all faults and limits. */
+    public void restore() {
+      requests.restore();
+      responses.restore();
     }
   }
 
-  /** Closes the connections from the given members, and rejects new ones from them. */
-  public void cut(long... callers) throws IOException {
-    for (long caller : callers) {
-      blocked.add(caller);
-    }
-    for (Map.Entry<Socket, Long> socket : open.entrySet()) {
-      if (blocked.contains(socket.getValue())) {
-        socket.getKey().close();
+  /** Chooses the route of a new connection, or none to close it. */
+  public interface Router {
+    /**
+     * Called on the connection's own thread.
+     *
+     * @param start the client's first bytes, which are forwarded even if they are read
+     */
+    Optional<Route> route(Socket client, InputStream start) throws IOException;
+  }
+
+  private record Link(Socket client, Socket server) {
+    void cut() {
+      try (client;
+          server) {
+        // Closing the sockets ends the threads that read them.
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
       }
     }
   }
 
-  public void heal() {
-    blocked.clear();
+  TcpProxy(ServerSocket listener, InetSocketAddress target, Router router) {
+    this.listener = listener;
+    this.target = target;
+    this.router = router;
+    THREADS.newThread(this::accept).start();
+  }
+
+  /** Listens on a free port, and forwards connections to the target port. */
+  public static TcpProxy to(int target, Router router) {
+    InetAddress loopback = InetAddress.getLoopbackAddress();
+    try {
+      return new TcpProxy(
+          new ServerSocket(Ports.free(), 50, loopback),
+          new InetSocketAddress(loopback, target),
+          router);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Starts a proxy whose connections all share one route. */
+  public static TcpProxy to(int target, Route route) {
+    return to(target, (_, _) -> Optional.of(route));
+  }
+
+  /** Like {@link #to(int, Route)}, for a target such as {@code 127.0.0.1:5432}. */
+  public static TcpProxy to(String host, Route route) {
+    return to(Integer.parseInt(host.substring(host.lastIndexOf(':') + 1)), route);
+  }
+
+  public int port() {
+    return listener.getLocalPort();
+  }
+
+  /** Returns the host and the port. */
+  public String host() {
+    return "127.0.0.1:" + port();
+  }
+
+  InetSocketAddress address() {
+    return new InetSocketAddress(listener.getInetAddress(), port());
+  }
+
+  /** Closes every connection. */
+  public void cutAll() {
+    links.forEach(Link::cut);
   }
 
   private void accept() {
-    while (!listening.isClosed()) {
-      try {
-        Socket from = listening.accept();
-        Thread.ofVirtual().start(() -> connect(from));
-      } catch (IOException e) {
-        return;
+    try {
+      listener.setReceiveBufferSize(RECEIVE_BYTES);
+      while (true) {
+        Link link = new Link(listener.accept(), new Socket());
+        links.add(link);
+        THREADS.newThread(() -> serve(link)).start();
       }
+    } catch (IOException e) {
+      close();
     }
   }
 
-  private void connect(Socket from) {
-    try (from;
-        Socket to = new Socket(target.getAddress(), target.getPort())) {
-      byte[] hello = frame(new DataInputStream(from.getInputStream()));
-      long caller =
-          hello.length > CALLER_OFFSET ? ByteBuffer.wrap(hello).getLong(CALLER_OFFSET) : 0;
-      open.put(from, caller);
-      if (!blocked.contains(caller) && hello[KIND_OFFSET] != CALL_BACK) {
-        to.getOutputStream().write(hello);
-        Thread back = Thread.ofVirtual().start(() -> pump(to, from, bytes -> {}));
-        pump(from, to, this::throttle);
-        back.join();
+  private void serve(Link link) {
+    try {
+      var requests = new BufferedInputStream(link.client.getInputStream(), CHUNK_BYTES);
+      requests.mark(CHUNK_BYTES);
+      Route route = router.route(link.client, requests).orElseThrow(IOException::new);
+      requests.reset();
+      used.add(route);
+      route.requests.awaitNotHeld();
+      link.server.setReceiveBufferSize(RECEIVE_BYTES);
+      link.server.connect(target);
+      link.client.setTcpNoDelay(true);
+      link.server.setTcpNoDelay(true);
+      InputStream responses = link.server.getInputStream();
+      THREADS.newThread(() -> pump(link, responses, link.client, route.responses)).start();
+      pump(link, requests, link.server, route.requests);
+    } catch (IOException | InterruptedException e) {
+      disconnect(link);
+    }
+  }
+
+  /** Copies bytes in one direction. What delays them also delays the end of the connection. */
+  private void pump(Link link, InputStream from, Socket to, Flow flow) {
+    long latency = flow.latency().toNanos();
+    byte[] buffer = new byte[CHUNK_BYTES];
+    try (ScheduledExecutorService wire = Executors.newSingleThreadScheduledExecutor(THREADS)) {
+      for (int length = read(from, buffer); length >= 0; length = read(from, buffer)) {
+        byte[] passing = Arrays.copyOf(buffer, flow.pass(buffer, length));
+        if (latency == 0) {
+          write(link, to, passing);
+        } else {
+          var _ = wire.schedule(() -> write(link, to, passing), latency, TimeUnit.NANOSECONDS);
+        }
+        if (passing.length < length) {
+          break;
+        }
       }
-    } catch (IOException e) {
-      open.remove(from);
+      flow.awaitNotHeld();
     } catch (InterruptedException e) {
-      throw new IllegalStateException(e);
+      Thread.currentThread().interrupt();
+    } finally {
+      disconnect(link);
     }
-    open.remove(from);
   }
 
-  private static byte[] frame(DataInputStream in) throws IOException {
-    int size = in.readInt();
-    byte[] frame = ByteBuffer.allocate(4 + size).putInt(size).array();
-    in.readFully(frame, 4, size);
-    return frame;
+  /** Treats a connection reset as the end of the stream. */
+  private static int read(InputStream from, byte[] buffer) {
+    try {
+      return from.read(buffer);
+    } catch (IOException e) {
+      return -1;
+    }
   }
 
-  private static void pump(Socket from, Socket to, IntConsumer throttle) {
-    try (from;
-        to) {
-      InputStream in = from.getInputStream();
-      OutputStream out = to.getOutputStream();
-      byte[] buffer = new byte[BUFFER_BYTES];
-      // A blocked read may still return data that arrived after the socket was closed.
-      for (int read = in.read(buffer); read >= 0 && !from.isClosed(); read = in.read(buffer)) {
-        throttle.accept(read);
-        out.write(buffer, 0, read);
+  private void write(Link link, Socket to, byte[] bytes) {
+    try {
+      // A blocked read may still return data that arrived after the connection was cut.
+      if (!link.client.isClosed()) {
+        to.getOutputStream().write(bytes);
       }
     } catch (IOException e) {
-      // The connection was cut, which is expected in this proxy.
-      return;
+      disconnect(link);
     }
+  }
+
+  private void disconnect(Link link) {
+    links.remove(link);
+    link.cut();
   }
 
   @Override
-  public void close() throws IOException {
-    listening.close();
-    for (Socket socket : open.keySet()) {
-      socket.close();
+  public void close() {
+    try {
+      listener.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
+    cutAll();
+    used.forEach(Route::restore);
   }
 }

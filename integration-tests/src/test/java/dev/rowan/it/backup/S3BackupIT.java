@@ -6,11 +6,14 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import dev.rowan.harness.Exec;
+import dev.rowan.harness.Flow;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.S3Server;
 import dev.rowan.harness.Seed;
 import dev.rowan.harness.ServerProcess;
 import dev.rowan.harness.Suite;
+import dev.rowan.harness.TcpProxy;
+import dev.rowan.harness.TcpProxy.Route;
 import dev.rowan.it.Client;
 import dev.rowan.it.Launcher;
 import dev.rowan.it.Scrape;
@@ -28,6 +31,8 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,8 +40,10 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -64,7 +71,22 @@ final class S3BackupIT {
   private final String url = "s3://" + S3Server.BUCKET + "/" + prefix;
   private final Path directory = Server.newDirectory("s3-backup");
   private final List<Server> servers = new ArrayList<>();
-  private Relay relay;
+  private final Route route = new Route();
+
+  /** The server-side encryption headers of all requests so far, in lower case. */
+  private final Set<String> encryptionHeaders = ConcurrentHashMap.newKeySet();
+
+  private TcpProxy relay;
+
+  private enum Fault {
+    NONE,
+    /** The connection is closed as soon as a request is sent. */
+    RESET,
+    /** The request is delivered, but the connection is closed before the response. */
+    NO_ANSWER,
+    /** Nothing is delivered, and connections stay open. */
+    SILENCE
+  }
 
   @BeforeAll
   static void startS3() throws IOException {
@@ -82,7 +104,8 @@ final class S3BackupIT {
 
   @BeforeEach
   void connect() throws IOException {
-    relay = new Relay(s3.port());
+    relay = TcpProxy.to(s3.port(), route);
+    route.requests().observe(this::recordHeaders);
   }
 
   @AfterEach
@@ -105,7 +128,7 @@ final class S3BackupIT {
                 "AWS_EC2_METADATA_DISABLED=true",
                 "AWS_CONFIG_FILE=/dev/null",
                 "AWS_SHARED_CREDENTIALS_FILE=/dev/null",
-                "ETCD_BACKUP_S3_ENDPOINT=" + relay.url(),
+                "ETCD_BACKUP_S3_ENDPOINT=http://" + relay.host(),
                 "ETCD_BACKUP_S3_PATH_STYLE=true"));
     command.addAll(Launcher.command(List.of(), arguments));
     return command;
@@ -161,13 +184,13 @@ final class S3BackupIT {
         await().until(() -> create(api, names.getLast()));
       }
       BackupWaits.awaitCaughtUp(server);
-      relay.set(Relay.Fault.SILENCE);
+      inject(Fault.SILENCE);
       assertThat(create(api, "too-late")).isTrue();
       String cached = CONFIG_MAPS + "?resourceVersion=0";
       await().until(() -> api.get(cached).body().contains("too-late"));
 
       killAndDeleteData(server);
-      relay.set(Relay.Fault.NONE);
+      inject(Fault.NONE);
       server.process().startAgain();
 
       await().ignoreExceptions().until(() -> create(api, "afterwards"));
@@ -207,15 +230,15 @@ final class S3BackupIT {
         counter.archived = acknowledged;
       }
       for (int phases = 1 + random.nextInt(3); phases > 0; phases--) {
-        List<Relay.Fault> faults = List.of(Relay.Fault.values());
-        relay.set(faults.get(random.nextInt(faults.size())));
+        List<Fault> faults = List.of(Fault.values());
+        inject(faults.get(random.nextInt(faults.size())));
         long until = counter.acknowledged.get() + random.nextInt(100);
         await().until(() -> counter.acknowledged.get() >= until);
       }
 
       killAndDeleteData(server);
       writing.join();
-      relay.set(Relay.Fault.NONE);
+      inject(Fault.NONE);
       server.process().startAgain();
 
       counter.check(server, "seed %d, round %d".formatted(seed, round));
@@ -305,24 +328,24 @@ final class S3BackupIT {
   @Test
   @Suite.Backup
   void startupWaitsForUnreachableBucketOnlyIfStoreIsEmpty() throws Exception {
-    relay.set(Relay.Fault.RESET);
+    inject(Fault.RESET);
     Server server = launch(S3Server.ADMIN, "--restore-if-empty");
     awaitLog(server, "delaying startup");
     assertThat(Scrape.fetch(server.port(), "/readyz"))
         .contains("restoring the store from its archive");
 
-    relay.set(Relay.Fault.NONE);
+    inject(Fault.NONE);
     server.process().awaitReady();
     assertThat(server.process().log()).contains("the archive contains no backup");
 
-    relay.set(Relay.Fault.SILENCE);
+    inject(Fault.SILENCE);
     server.killAndStartAgain();
     try (Client client = server.client()) {
       var _ = client.kv().put(Requests.put("a", "1").build());
     }
-    relay.set(Relay.Fault.RESET);
+    inject(Fault.RESET);
     BackupWaits.awaitPositive(server, "rowan_backup_failing{task=\"snapshot\"}");
-    relay.set(Relay.Fault.NONE);
+    inject(Fault.NONE);
     BackupWaits.awaitCaughtUp(server);
   }
 
@@ -429,9 +452,29 @@ final class S3BackupIT {
 
     await()
         .untilAsserted(() ->
-            assertThat(relay.encryptionHeaders())
+            assertThat(encryptionHeaders)
                 .contains(
                     "x-amz-server-side-encryption: aws:kms",
                     "x-amz-server-side-encryption-aws-kms-key-id: alias/rowan"));
+  }
+
+  private void inject(Fault fault) {
+    if (route.requests().isHeld()) {
+      relay.cutAll();
+    }
+    route.set(fault == Fault.SILENCE ? Flow.Mode.HOLD : Flow.Mode.PASS);
+    if (fault == Fault.RESET || fault == Fault.NO_ANSWER) {
+      (fault == Fault.RESET ? route.requests() : route.responses()).set(Flow.Mode.LOSE);
+    }
+  }
+
+  private void recordHeaders(ByteBuffer request) {
+    StandardCharsets.ISO_8859_1
+        .decode(request.limit(Math.min(request.limit(), 2_000)))
+        .toString()
+        .toLowerCase(Locale.ROOT)
+        .lines()
+        .filter(line -> line.startsWith("x-amz-server-side-encryption"))
+        .forEach(encryptionHeaders::add);
   }
 }

@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 import dev.rowan.base.etcd.Replies;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.Suite;
+import dev.rowan.harness.TcpProxy;
+import dev.rowan.harness.TcpProxy.Route;
 import dev.rowan.it.Client;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Etcd;
@@ -13,7 +15,6 @@ import dev.rowan.it.Members;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
-import dev.rowan.it.SlowLink;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.AlarmMember;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
@@ -83,7 +84,7 @@ final class MaintainedSourceIT {
   private final LongAccumulator longestNanos = new LongAccumulator(Math::max, 0);
   private final AtomicBoolean stopped = new AtomicBoolean();
 
-  private record Member(String name, String peerUrl, Server server, SlowLink link) {
+  private record Member(String name, String peerUrl, Server server, TcpProxy link) {
     String clusterEntry() {
       return name + "=" + peerUrl;
     }
@@ -104,7 +105,7 @@ final class MaintainedSourceIT {
   private void startMember(String name, int peerPort, String cluster, String state)
       throws IOException {
     int port = Ports.free();
-    var link = new SlowLink(port, ROUND_TRIP);
+    var link = TcpProxy.to(port, Route.withRoundTrip(ROUND_TRIP));
     String peerUrl = Members.url(peerPort);
     String[] flags = {
       "--advertise-client-urls=" + Members.url(link.port()), "--initial-cluster-state=" + state

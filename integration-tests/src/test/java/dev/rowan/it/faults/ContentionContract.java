@@ -6,11 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.harness.DatabaseServer;
+import dev.rowan.harness.TcpProxy;
+import dev.rowan.harness.TcpProxy.Route;
 import dev.rowan.it.Client;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
-import dev.rowan.it.SlowLink;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
@@ -80,7 +81,7 @@ abstract class ContentionContract {
     int port = database().port();
     try (Server nearby = Rowan.over(endpoint);
         Client toNearby = nearby.client();
-        var link = new SlowLink(port, ROUND_TRIP)) {
+        var link = TcpProxy.to(port, Route.withRoundTrip(ROUND_TRIP))) {
       for (int first = 0; first < keys; first += 100) {
         TxnRequest.Builder puts = TxnRequest.newBuilder();
         for (int i = first; i < first + 100; i++) {
@@ -104,7 +105,7 @@ abstract class ContentionContract {
     String endpoint = database().newDatabase();
     int port = database().port();
     try (Server nearby = Rowan.over(endpoint);
-        var link = new SlowLink(port, ROUND_TRIP);
+        var link = TcpProxy.to(port, Route.withRoundTrip(ROUND_TRIP));
         Server distant = Rowan.over(endpoint.replace(":" + port, ":" + link.port()));
         Client toNearby = nearby.client();
         Client toDistant = distant.client();

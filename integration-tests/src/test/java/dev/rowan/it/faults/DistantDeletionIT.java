@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
+import dev.rowan.harness.TcpProxy;
+import dev.rowan.harness.TcpProxy.Route;
 import dev.rowan.it.Client;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Etcd;
@@ -13,7 +15,6 @@ import dev.rowan.it.ManyKeys;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
-import dev.rowan.it.SlowLink;
 import dev.rowan.it.WatchSession;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
@@ -41,7 +42,8 @@ final class DistantDeletionIT {
 
   private final Server source = Etcd.start(ManyKeys.FLAG);
   private final Client direct = source.client();
-  private final SlowLink link = new SlowLink(source.port(), Duration.ofMillis(40));
+  private final Route route = Route.withRoundTrip(Duration.ofMillis(40));
+  private final TcpProxy link = TcpProxy.to(source.port(), route);
   private final List<Server> mirrors = new ArrayList<>();
 
   DistantDeletionIT() throws IOException {}
@@ -73,7 +75,7 @@ final class DistantDeletionIT {
   }
 
   private void deleteAllOverSlowLink(int parts) {
-    link.limit(BYTES_PER_SECOND);
+    route.responses().limit(BYTES_PER_SECOND);
     for (int part = 1; part <= parts; part++) {
       var range =
           DeleteRangeRequest.newBuilder().setKey(key(0)).setRangeEnd(key(KEYS / parts * part));
@@ -98,7 +100,7 @@ final class DistantDeletionIT {
       var _ = writer.kv().put(PutRequest.newBuilder().setKey(key(0)).build());
       assertThat(reader.kv().range(all).getCount()).isOne();
 
-      link.limit(Long.MAX_VALUE);
+      route.responses().limit(Long.MAX_VALUE);
       int events = 0;
       while (events <= KEYS) {
         var response = watch.response();

@@ -6,13 +6,14 @@ import com.google.common.util.concurrent.Futures;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
+import dev.rowan.harness.TcpProxy;
+import dev.rowan.harness.TcpProxy.Route;
 import dev.rowan.it.Client;
 import dev.rowan.it.LeaseSession;
 import dev.rowan.it.Members;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
-import dev.rowan.it.SlowLink;
 import dev.rowan.it.SteadyLeader;
 import dev.rowan.it.StreamSession.Received;
 import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
@@ -33,25 +34,25 @@ final class DistantRenewalsIT {
   private static final Duration ROUND_TRIP = Duration.ofMillis(40);
 
   @Test
-  void renewalsOnOneStreamAreBatchedOverSlowLinkToPostgres() throws IOException {
+  void renewalsOnOneStreamAreBatchedOverTcpProxyToPostgres() throws IOException {
     PostgresServer postgres = PostgresServer.shared();
     String near = postgres.newDatabase();
     try (Server granting = Rowan.over(near)) {
       grantAll(granting);
     }
 
-    try (var link = new SlowLink(postgres.port(), ROUND_TRIP);
+    try (var link = TcpProxy.to(postgres.port(), Route.withRoundTrip(ROUND_TRIP));
         Server server = Rowan.over(near.replace(":" + postgres.port(), ":" + link.port()))) {
       assertRenewalsShareCommits(server, server);
     }
   }
 
   @Test
-  void renewalsSentToFollowerAreBatchedOverSlowLinkToLeader() throws IOException {
+  void renewalsSentToFollowerAreBatchedOverTcpProxyToLeader() throws IOException {
     int firstPeer = Ports.free();
     int secondPeer = Ports.free();
-    try (var toFirst = new SlowLink(firstPeer, ROUND_TRIP);
-        var toSecond = new SlowLink(secondPeer, ROUND_TRIP)) {
+    try (var toFirst = TcpProxy.to(firstPeer, Route.withRoundTrip(ROUND_TRIP));
+        var toSecond = TcpProxy.to(secondPeer, Route.withRoundTrip(ROUND_TRIP))) {
       String cluster =
           "a=%s,b=%s".formatted(Members.url(toFirst.port()), Members.url(toSecond.port()));
       try (Server first = member("a", firstPeer, toFirst, cluster);
@@ -66,7 +67,7 @@ final class DistantRenewalsIT {
     }
   }
 
-  private static Server member(String name, int peerPort, SlowLink link, String cluster) {
+  private static Server member(String name, int peerPort, TcpProxy link, String cluster) {
     return Rowan.member(
         name,
         peerPort,

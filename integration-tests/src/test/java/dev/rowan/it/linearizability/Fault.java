@@ -1,5 +1,9 @@
 package dev.rowan.it.linearizability;
 
+import dev.rowan.harness.Flow;
+import dev.rowan.harness.Flow.Mode;
+import dev.rowan.harness.TcpProxy;
+import dev.rowan.harness.TcpProxy.Route;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -48,5 +52,19 @@ record Fault(String name, Runnable begin, Runnable end, Supplier<List<Instance>>
   /** Returns a copy of this fault, during which the given instances must keep serving. */
   Fault withUnaffected(List<Instance> others) {
     return new Fault(name, begin, end, () -> others);
+  }
+
+  /** Returns the faults that disrupt a proxy's route, or cut all its connections. */
+  static List<Fault> ofNetwork(TcpProxy proxy, Route route) {
+    return List.of(
+        instantaneous("network cut", proxy::cutAll),
+        new Fault("network DELAY", () -> route.set(Mode.DELAY), () -> route.set(Mode.PASS)),
+        new Fault("network HOLD", () -> route.set(Mode.HOLD), () -> route.set(Mode.PASS)),
+        ofFlow("network loses responses", route.responses(), Mode.LOSE),
+        ofFlow("network loses requests", route.requests(), Mode.HALVE));
+  }
+
+  private static Fault ofFlow(String name, Flow flow, Mode wrong) {
+    return new Fault(name, () -> flow.set(wrong), () -> flow.set(Mode.PASS));
   }
 }

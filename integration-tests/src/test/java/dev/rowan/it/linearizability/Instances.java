@@ -1,9 +1,10 @@
 package dev.rowan.it.linearizability;
 
 import dev.rowan.harness.DatabaseServer;
+import dev.rowan.harness.TcpProxy;
+import dev.rowan.harness.TcpProxy.Route;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
-import dev.rowan.it.linearizability.Proxy.Route;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -21,23 +22,21 @@ final class Instances {
    */
   static Subject over(DatabaseServer database) {
     String endpoint = database.newDatabase();
-    Route route = new Route(new Flow(), new Flow());
-    Proxy proxy = Proxy.to(database.port(), route);
+    Route route = new Route();
+    TcpProxy proxy = TcpProxy.to(database.port(), route);
     String behind = endpoint.replace(":" + database.port() + "/", ":" + proxy.port() + "/");
     List<Server> servers = start(List.of(behind, endpoint, endpoint));
     List<Instance> instances =
         IntStream.range(0, servers.size()).mapToObj(i -> new Instance(i, servers.get(i))).toList();
     return new Subject(
         instances,
-        faults(database, proxy.faults(route), instances),
-        () -> stop(servers, route, proxy, database));
+        faults(database, Fault.ofNetwork(proxy, route), instances),
+        () -> stop(servers, proxy, database));
   }
 
   /** Stops the servers, then their faulty network, and then their database. */
-  static void stop(List<Server> servers, Route route, Proxy proxy, DatabaseServer database) {
+  static void stop(List<Server> servers, TcpProxy proxy, DatabaseServer database) {
     servers.forEach(Server::close);
-    route.requests().close();
-    route.responses().close();
     proxy.close();
     database.close();
   }

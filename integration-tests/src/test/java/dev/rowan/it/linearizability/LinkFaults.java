@@ -1,6 +1,6 @@
 package dev.rowan.it.linearizability;
 
-import dev.rowan.it.linearizability.Flow.Mode;
+import dev.rowan.harness.Flow.Mode;
 import java.util.List;
 import java.util.function.IntConsumer;
 import java.util.function.IntSupplier;

@@ -1,7 +1,9 @@
 package dev.rowan.it.linearizability;
 
-import dev.rowan.it.linearizability.Flow.Mode;
-import dev.rowan.it.linearizability.Proxy.Route;
+import dev.rowan.harness.Flow;
+import dev.rowan.harness.Flow.Mode;
+import dev.rowan.harness.TcpProxy;
+import dev.rowan.harness.TcpProxy.Route;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,12 +16,12 @@ import java.util.stream.Stream;
  * The network between the members of a quorum. Each direction between two members can fail
  * independently. Members are numbered from 0.
  *
- * <p>Each member advertises the address of a {@link Proxy} in front of it. The proxy identifies the
- * caller by the process that owns the connection. Traffic from A to B consists of A's requests to B
- * and A's responses to B.
+ * <p>Each member advertises the address of a {@link TcpProxy} in front of it. The proxy identifies
+ * the caller by the process that owns the connection. Traffic from A to B consists of A's requests
+ * to B and A's responses to B.
  */
 final class Network implements AutoCloseable {
-  private final List<Proxy> proxies = new ArrayList<>();
+  private final List<TcpProxy> proxies = new ArrayList<>();
 
   /** The flows, indexed first by sender and then by receiver. */
   private final List<List<Flow>> flows;
@@ -41,7 +43,7 @@ final class Network implements AutoCloseable {
             .toList();
     for (int i = 0; i < members; i++) {
       int called = i;
-      proxies.add(Proxy.to(listen.get(i), connection -> route(connection, called)));
+      proxies.add(TcpProxy.to(listen.get(i), (connection, _) -> route(connection, called)));
     }
   }
 
@@ -85,12 +87,11 @@ final class Network implements AutoCloseable {
 
   /** Cuts every connection. */
   void cut() {
-    proxies.forEach(Proxy::cutAll);
+    proxies.forEach(TcpProxy::cutAll);
   }
 
   @Override
   public void close() {
-    flows.forEach(from -> from.forEach(Flow::close));
-    proxies.forEach(Proxy::close);
+    proxies.forEach(TcpProxy::close);
   }
 }

@@ -4,16 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.DatabaseServer;
+import dev.rowan.harness.Flow;
+import dev.rowan.harness.Flow.Mode;
 import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
+import dev.rowan.harness.TcpProxy;
+import dev.rowan.harness.TcpProxy.Route;
 import dev.rowan.it.Client;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
-import dev.rowan.it.linearizability.Flow.Mode;
-import dev.rowan.it.linearizability.Proxy.Route;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,9 +34,9 @@ final class StuckLeaderIT {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void healthyInstanceTakesOverTheBackup(boolean postgres) {
-    var route = new Route(new Flow(), new Flow());
+    var route = new Route();
     try (DatabaseServer database = postgres ? PostgresServer.start() : MariaDbServer.start();
-        Proxy proxy = Proxy.to(database.port(), route)) {
+        TcpProxy proxy = TcpProxy.to(database.port(), route)) {
       String endpoint = database.newDatabase();
       String behind = endpoint.replace(":" + database.port() + "/", ":" + proxy.port() + "/");
       String[] flags = {"--backup-url=file://" + archive, "--backup-interval=1s"};
@@ -57,7 +59,7 @@ final class StuckLeaderIT {
         }
         assertThat(healthy.isLeader()).isTrue();
       } finally {
-        route.responses().close();
+        route.restore();
       }
     }
   }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.PeerProxy;
 import dev.rowan.harness.Ports;
-import dev.rowan.harness.TcpProxy;
 import dev.rowan.raft.Cluster;
 import dev.rowan.raft.DiscoveredMember;
 import dev.rowan.raft.PeerCalls;
@@ -48,7 +48,7 @@ class DiscoveryTest {
   @Test
   void discoveryFailsDuringPartitionAndSucceedsAfterItHeals() throws Exception {
     InetSocketAddress listen = Ports.freeAddress();
-    try (TcpProxy way = new TcpProxy(listen);
+    try (PeerProxy way = new PeerProxy(listen);
         Cluster cluster = new Cluster(directory)) {
       cluster.register(1, listen, way.address());
       cluster.open(1, RaftConfig.Start.NEW);
