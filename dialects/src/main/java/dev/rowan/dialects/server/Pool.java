@@ -29,15 +29,6 @@ final class Pool {
   /** How often an idle connection is tested, so that neither a firewall nor the server drops it. */
   private static final Duration KEEPALIVE = Duration.ofMinutes(1);
 
-  /** The system property for {@link #VALIDATION_BYPASS_WINDOW}. HikariCP reads it only once. */
-  private static final String VALIDATION_BYPASS_PROPERTY = "com.zaxxer.hikari.aliveBypassWindowMs";
-
-  /**
-   * How long a connection may be idle before the pool validates it on checkout. With HikariCP's
-   * default of 500 ms, an idle instance would query the server twice as often.
-   */
-  private static final Duration VALIDATION_BYPASS_WINDOW = Duration.ofSeconds(5);
-
   private Pool() {}
 
   /** Creates the pool without opening any connections yet. */
@@ -53,26 +44,6 @@ final class Pool {
     config.setValidationTimeout(VALIDATION_TIMEOUT.toMillis());
     config.setKeepaliveTime(KEEPALIVE.toMillis());
     config.setInitializationFailTimeout(-1);
-    return start(config);
-  }
-
-  /**
-   * Starts the pool, setting a HikariCP system property only while it starts. The property is the
-   * only way to configure the validation window, but it must not affect an application that embeds
-   * Rowan.
-   */
-  private static synchronized HikariDataSource start(HikariConfig config) {
-    String before =
-        System.setProperty(
-            VALIDATION_BYPASS_PROPERTY, Long.toString(VALIDATION_BYPASS_WINDOW.toMillis()));
-    try {
-      return new HikariDataSource(config);
-    } finally {
-      if (before == null) {
-        System.clearProperty(VALIDATION_BYPASS_PROPERTY);
-      } else {
-        System.setProperty(VALIDATION_BYPASS_PROPERTY, before);
-      }
-    }
+    return new HikariDataSource(config);
   }
 }
