@@ -28,13 +28,14 @@ class OperationsTest {
   private static final Path PAGE = Documents.DIRECTORY.resolve("troubleshooting.md");
   private static final Path RULES = Sources.ROOT.resolve("charts/rowan/files/rules.yaml");
 
-  /** Matches a string literal, including any literals that are concatenated to it. */
+  /** Matches a string literal, including any literals and variables that are concatenated to it. */
   private static final Pattern LITERAL =
       Pattern.compile(
           "\"([^\"\\\\\n]*+(?:\\\\.[^\"\\\\\n]*+)*+"
-              + "(?:\"\\s*+\\+\\s*+\"[^\"\\\\\n]*+(?:\\\\.[^\"\\\\\n]*+)*+)*+)\"");
+              + "(?:\"\\s*+\\+\\s*+(?:\\w++\\s*+\\+\\s*+)?\"[^\"\\\\\n]*+(?:\\\\.[^\"\\\\\n]*+)*+)*+)\"");
 
-  private static final Pattern CONCATENATION = Pattern.compile("\"\\s*\\+\\s*\"");
+  private static final Pattern CONCATENATION =
+      Pattern.compile("\"\\s*\\+\\s*(?:\\w+\\s*\\+\\s*)?\"");
 
   /** Matches a quoted error message that is returned to clients. */
   private static final Pattern ERROR = Pattern.compile("(?<!`)\"((?:etcdserver|rowan): [^\"]+)\"");
@@ -51,11 +52,17 @@ class OperationsTest {
     }
 
     assertThat(lines).hasSizeGreaterThan(40);
-    for (String line : lines) {
-      for (String part : line.split("…", -1)) {
-        assertThat(literals).as(line).anyMatch(literal -> literal.contains(part.strip()));
-      }
-    }
+    assertThat(lines)
+        .filteredOn(line -> literals.stream().noneMatch(quoted(line).asMatchPredicate()))
+        .isEmpty();
+  }
+
+  /** Matches a whole message. An ellipsis stands for what the quotation leaves out. */
+  private static Pattern quoted(String line) {
+    return Pattern.compile(
+        Stream.of(line.split("…", -1))
+            .map(part -> Pattern.quote(part.strip()))
+            .collect(Collectors.joining(".*")));
   }
 
   private static Set<String> literals() throws IOException {
@@ -90,9 +97,8 @@ class OperationsTest {
       assertThat(index).contains(names.getLast());
       assertThat(in(in(alert, "labels"), "severity")).isIn("critical", "warning");
       Object annotations = in(alert, "annotations");
-      assertThat(((Map<?, ?>) annotations).keySet())
-          .asString()
-          .isEqualTo("[summary, description, runbook]");
+      assertThat(((Map<?, ?>) annotations).keySet().stream().map(String::valueOf))
+          .containsExactlyInAnyOrder("summary", "description", "runbook");
       String[] runbook = in(annotations, "runbook").toString().split("#", 2);
       assertThat(Sources.ROOT.resolve(runbook[0])).isEqualTo(PAGE);
       assertThat(Documents.anchors(PAGE)).contains(runbook[1]);

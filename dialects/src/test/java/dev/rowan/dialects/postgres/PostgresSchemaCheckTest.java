@@ -3,6 +3,9 @@ package dev.rowan.dialects.postgres;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rowan.dialects.Batches;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.server.SchemaCheckContract;
 import dev.rowan.dialects.server.ServerDatabase;
 import dev.rowan.harness.Suite;
@@ -71,7 +74,13 @@ final class PostgresSchemaCheckTest extends SchemaCheckContract {
     open();
     execute("ALTER TABLE log ADD COLUMN written timestamptz DEFAULT now()");
 
-    open();
+    try (RevisionLog log = database().openLog()) {
+      var batches = new Batches(log.head());
+      LogRow row = batches.put("a", "1");
+      log.append(batches.next(row));
+
+      assertThat(log.rows(new long[] {row.id()})).containsExactly(row);
+    }
   }
 
   @ParameterizedTest

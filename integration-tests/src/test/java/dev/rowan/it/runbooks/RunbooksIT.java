@@ -14,20 +14,25 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Runs every runbook against the same store. The test causes each failure, and then repairs it by
- * following the documented steps.
- */
+/** Causes each failure of a quorum, and repairs it by following the documented steps. */
 @Suite.Quorum
 final class RunbooksIT {
   private static final String REPLACE = "replace-a-lost-member";
+
+  /** The steps that the tests have followed, and the number of tests that have ended. */
+  private static final Set<Runbooks.Row> followed = new HashSet<>();
+
+  private static int ended;
 
   private final Path credentials = Server.newDirectory("credentials");
   private final Machine a = new Machine("a", "10.0.0.1", credentials);
@@ -53,24 +58,44 @@ final class RunbooksIT {
   @AfterEach
   void stopAll() {
     machines.forEach(Machine::close);
+    followed.addAll(operator.followed());
+    ended++;
+  }
+
+  @AfterAll
+  static void everyStepHasBeenFollowed() throws IOException {
+    long tests =
+        Stream.of(RunbooksIT.class.getDeclaredMethods())
+            .filter(method -> method.isAnnotationPresent(Test.class))
+            .count();
+    if (ended == tests) {
+      assertThat(followed).containsExactlyInAnyOrderElementsOf(Runbooks.read().steps());
+    }
+  }
+
+  private void startQuorum() throws IOException {
+    List<ServerProcess> started = new ArrayList<>();
+    for (Machine machine : machines) {
+      machine.write(runbooks.file());
+      machine.set("ETCD_INITIAL_CLUSTER_STATE=new");
+      started.add(machine.start());
+      machine.write(runbooks.file());
+    }
+    started.forEach(ServerProcess::awaitReady);
+    write();
   }
 
   @Test
-  void everyRunbookRestoresHealthyQuorumWithItsData() throws IOException {
-    oneServerGrows();
-    aMemberIsDown();
-    aMemberHasADamagedLog();
-    theMajorityIsLost();
-    allMembersAreLost();
-    aMemberMoves();
-    theMembersChangeToTls();
-    operator.follow("upgrade");
-    assertQuorumHealthy();
+  void membersAreUpgraded() throws IOException {
+    startQuorum();
 
-    assertThat(operator.followed()).containsExactlyInAnyOrderElementsOf(runbooks.steps());
+    operator.follow("upgrade");
+
+    assertQuorumHealthy();
   }
 
-  private void oneServerGrows() throws IOException {
+  @Test
+  void oneServerGrows() throws IOException {
     a.write(
         runbooks.file().stream()
             .filter(line -> !line.matches("ETCD_(NAME|DATA_DIR|\\w*(PEER|CLUSTER)\\w*)=.*"))
@@ -85,14 +110,18 @@ final class RunbooksIT {
     assertQuorumHealthy();
   }
 
-  private void aMemberIsDown() throws IOException {
+  @Test
+  void aMemberIsDown() throws IOException {
+    startQuorum();
     c.server().process().kill();
 
     operator.follow(runbooks.row(REPLACE, "its data is intact"));
     assertQuorumHealthy();
   }
 
-  private void aMemberHasADamagedLog() throws IOException {
+  @Test
+  void aMemberHasADamagedLog() throws IOException {
+    startQuorum();
     c.server().process().kill();
     Path file;
     try (Stream<Path> files = Files.walk(c.data().resolve("raft/log"))) {
@@ -115,12 +144,16 @@ final class RunbooksIT {
     assertQuorumHealthy();
   }
 
-  private void theMajorityIsLost() throws IOException {
+  @Test
+  void theMajorityIsLostAndThenAllMembers() throws IOException {
+    startQuorum();
     b.server().process().kill();
     c.server().process().kill();
 
     operator.follow("when-the-majority-is-permanently-lost");
+
     assertQuorumHealthy();
+    allMembersAreLost();
   }
 
   /**
@@ -135,7 +168,9 @@ final class RunbooksIT {
     assertQuorumHealthy();
   }
 
-  private void aMemberMoves() throws IOException {
+  @Test
+  void aMemberMoves() throws IOException {
+    startQuorum();
     c.server().process().kill();
     c.moveTo("10.0.0.9");
 
@@ -143,7 +178,9 @@ final class RunbooksIT {
     assertQuorumHealthy();
   }
 
-  private void theMembersChangeToTls() throws IOException {
+  @Test
+  void theMembersChangeToTls() throws IOException {
+    startQuorum();
     for (Runbooks.Row step : runbooks.of("change-to-tls").reversed()) {
       String undo =
           step.run()

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.RevisionLog;
 import dev.rowan.net.grpc.TestCall;
 import dev.rowan.proto.etcdserverpb.DefragmentResponse;
+import dev.rowan.store.commit.InterceptedLog;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Clock;
 import dev.rowan.telemetry.metrics.Metrics;
@@ -16,6 +18,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -155,13 +159,20 @@ class DefragmenterTest {
 
   @Test
   void unsharedLogIsDefragmentedByTheSequencer() {
+    Set<String> threads = ConcurrentHashMap.newKeySet();
+    RevisionLog observed =
+        InterceptedLog.of((method, arguments) -> {
+          threads.add(Thread.currentThread().getName());
+          return method.invoke(store.log, arguments);
+        });
     Defragmenter through =
-        new Defragmenter(store.log, store.sequencer, size, thread::add, new Metrics("test"));
+        new Defragmenter(observed, store.sequencer, size, thread::add, new Metrics("test"));
     TestCall<DefragmentResponse> call = new TestCall<>();
     through.defragment(call);
 
     runThread();
 
     assertThat(call.answer).isCompletedWithValue(DefragmentResponse.getDefaultInstance());
+    assertThat(threads).containsExactly("rowan-sequencer");
   }
 }
