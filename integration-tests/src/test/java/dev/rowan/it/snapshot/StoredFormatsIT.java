@@ -37,8 +37,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  *       keys, compacted at revision 4, one lease and two users.
  *   <li>The stores in format 2 were derived from them by commit 5028e516, which retained history,
  *       put one key, and compacted at revision 12.
- *   <li>The file in format 101 was written by the commit named in docs/compatibility.md. It
- *       contains a mirror with two keys, one of which has a lease.
+ *   <li>The files in formats 101 and 102 were written by commit 24aedb0e. Each contains a mirror
+ *       with two keys, one of which has a lease. The second also has a history with a third key,
+ *       which was deleted and compacted.
  * </ul>
  */
 @Suite.Ci
@@ -112,6 +113,23 @@ final class StoredFormatsIT {
       assertThat(Tools.etcdctl(server, "get", "/registry/a")).isEqualTo("/registry/a\nfirst\n");
       assertThat(Tools.etcdctl(server, "lease", "timetolive", "4d", "--keys"))
           .contains("granted with TTL(315360000s)", "attached keys([/registry/leased])");
+    }
+  }
+
+  @Test
+  void mirrorDataWithAHistoryIsPreserved() throws IOException {
+    Path directory = Server.newDirectory("format-102");
+    unpack(102, "sqlite.zip", directory);
+    String file = "sqlite://" + directory.resolve("rowan.db");
+
+    try (Server server = Embedded.over(file, RETENTION, "--follow=" + Members.url(Ports.free()))) {
+      assertThat(Embedded.output("switch", "--force", "--assume-stopped", endpoints(server)))
+          .contains("Rowan owns the store, since revision 6");
+      assertThat(Tools.etcdctl(server, "get", "/registry/a")).isEqualTo("/registry/a\nsecond\n");
+      assertThat(Tools.etcdctl(server, "lease", "timetolive", "4d", "--keys"))
+          .contains("granted with TTL(315360000s)", "attached keys([/registry/leased])");
+      assertThat(Embedded.output("show", "/registry/gone", "--at=4", endpoints(server)))
+          .contains("deleted later");
     }
   }
 

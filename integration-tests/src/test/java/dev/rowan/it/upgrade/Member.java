@@ -17,7 +17,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A quorum member that keeps its data, ports and flags when it is restarted with another version.
+ * A quorum member or an instance that keeps its data, ports and flags when it is restarted with
+ * another version.
  */
 final class Member implements AutoCloseable {
   private final String name;
@@ -27,18 +28,31 @@ final class Member implements AutoCloseable {
   private final List<String> flags = new ArrayList<>();
   private @Nullable Server server;
 
-  Member(String name, String scheme) {
+  private Member(String name, String scheme) {
     this.name = name;
     this.peerUrl = scheme + "://127.0.0.1:" + Ports.free();
     String clientUrl = "http://127.0.0.1:" + port;
-    flags.addAll(
+    configure(
         List.of(
             "--name=" + name,
-            "--data-dir=" + directory.resolve("data"),
             "--listen-client-urls=" + clientUrl,
-            "--advertise-client-urls=" + clientUrl,
-            "--listen-peer-urls=" + peerUrl,
-            "--initial-advertise-peer-urls=" + peerUrl));
+            "--advertise-client-urls=" + clientUrl));
+  }
+
+  static Member ofQuorum(String name, String scheme) {
+    var member = new Member(name, scheme);
+    member.configure(
+        List.of(
+            "--data-dir=" + member.directory.resolve("data"),
+            "--listen-peer-urls=" + member.peerUrl,
+            "--initial-advertise-peer-urls=" + member.peerUrl));
+    return member;
+  }
+
+  static Member ofDatabase(String name, String endpoint) {
+    var instance = new Member(name, "http");
+    instance.configure(List.of("--endpoint=" + endpoint, "--state-dir=" + instance.directory));
+    return instance;
   }
 
   String name() {

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests that members of the released version and of the current version can form one quorum, and
- * can open each other's data directories. The members use TLS unless {@code
+ * can continue each other's data directories and archive. The members use TLS unless {@code
  * -Drowan.upgrade.plain=true} is set.
  */
 @Suite.Quorum
@@ -37,10 +37,11 @@ final class RollingUpgradeIT {
   private static final String GOT_SNAPSHOT = "replaced this member's store with a copy";
 
   private final List<String> tls = PLAIN ? List.of() : tlsFlags();
-  private final Member a = new Member("a", SCHEME);
-  private final Member b = new Member("b", SCHEME);
-  private final Member c = new Member("c", SCHEME);
-  private final Member d = new Member("d", SCHEME);
+  private final Member a = Member.ofQuorum("a", SCHEME);
+  private final Member b = Member.ofQuorum("b", SCHEME);
+  private final Member c = Member.ofQuorum("c", SCHEME);
+  private final Member d = Member.ofQuorum("d", SCHEME);
+  private final Archive archive = new Archive();
   private final Writers writers = new Writers(List.of(a, b, c, d));
 
   @AfterEach
@@ -65,6 +66,7 @@ final class RollingUpgradeIT {
       assertThat(namesAt(member)).containsExactlyInAnyOrder("a", "c", "d");
       assertThat(hashAt(member)).isEqualTo(hashAt(a));
     }
+    archive.assertRestores(writers);
   }
 
   private void startThreeReleasedMembers() {
@@ -134,6 +136,7 @@ final class RollingUpgradeIT {
     flags.add("--initial-cluster-state=" + state);
     flags.addAll(List.of("--snapshot-count=20", "--snapshot-catchup-entries=5"));
     member.configure(flags);
+    member.configure(archive.flags());
   }
 
   private static List<String> tlsFlags() {

@@ -9,7 +9,7 @@ import java.util.List;
 /** The version that a member runs. */
 enum Version {
   /**
-   * The released version, built from commit 5028e516. To skip building it, set {@code
+   * The released version, built from commit ff004070. To skip building it, set {@code
    * -Drowan.released} to a checkout that is already built.
    */
   RELEASED,

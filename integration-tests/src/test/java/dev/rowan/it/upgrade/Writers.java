@@ -77,7 +77,12 @@ final class Writers implements AutoCloseable {
    * acknowledged revision.
    */
   void assertAllAt(Member member) {
-    try (Client client = member.client()) {
+    assertAllAt(member.name(), member.client());
+  }
+
+  /** Like {@link #assertAllAt(Member)}, and closes the client. */
+  void assertAllAt(String name, Client client) {
+    try (client) {
       List<KeyValue> found =
           client.kv().range(Requests.range(PREFIX, "/written0").build()).getKvsList();
       assertThat(found).allMatch(kv -> kv.getVersion() == 1 && kv.getValue().equals(kv.getKey()));
@@ -86,7 +91,7 @@ final class Writers implements AutoCloseable {
       Map<String, Long> lost =
           Maps.filterEntries(
               acknowledged, each -> !each.getValue().equals(stored.get(each.getKey())));
-      assertThat(lost).as("writes that %s lacks", member.name()).isEmpty();
+      assertThat(lost).as("writes that %s lacks", name).isEmpty();
     }
   }
 
