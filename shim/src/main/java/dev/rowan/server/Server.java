@@ -35,6 +35,7 @@ import dev.rowan.server.start.Startup;
 import dev.rowan.server.status.Certificates;
 import dev.rowan.store.Store;
 import dev.rowan.store.StoreConfig;
+import dev.rowan.store.history.RunningHistory;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
 import dev.rowan.support.CloseStack;
@@ -161,6 +162,7 @@ public final class Server implements AutoCloseable {
     Mode mode = mode(config, quorum);
     Store store = new StartContext(config, host, starting, stopRequested).start(mode, parts);
     store.suspendLeaseExpiry();
+    var history = RunningHistory.start(store, config.store().history());
     if (config.endpoint() instanceof Endpoint.Sqlite(Path file)) {
       warnIfLargerThanVolume(store.status().getDbSizeQuota(), config.store(), file);
     }
@@ -179,7 +181,7 @@ public final class Server implements AutoCloseable {
     boolean backupMissing =
         backup == null && MissingBackup.watch(store, config.endsBackup(), metrics.register());
     store.scheduler().every(Certificates.WARNING_PERIOD, () -> threads.execute(certificates::warn));
-    var storeServices = new Services(store, mode, config, host, backups);
+    var storeServices = new Services(store, history, mode, config, host, backups);
     services.addAll(storeServices.all());
     services.add(storeServices.diagnostics(certificates, backupMissing, host.clock(), threads));
     addLockAndElection(config, storeServices);

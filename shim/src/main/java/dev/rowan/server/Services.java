@@ -24,6 +24,7 @@ import dev.rowan.server.config.ServerConfig;
 import dev.rowan.server.status.Certificates;
 import dev.rowan.server.status.DiagnosticsService;
 import dev.rowan.store.Store;
+import dev.rowan.store.history.RunningHistory;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.model.Leadership;
@@ -41,15 +42,23 @@ import org.jspecify.annotations.Nullable;
 final class Services {
   private final Store store;
   private final ServerConfig config;
+  private final RunningHistory history;
   private final Mode mode;
 
   private final Passwords passwords;
   private final AuthInterceptor interceptor;
   private final @Nullable BackupStatus backups;
 
-  Services(Store store, Mode mode, ServerConfig config, Host host, @Nullable BackupStatus backups) {
+  Services(
+      Store store,
+      RunningHistory history,
+      Mode mode,
+      ServerConfig config,
+      Host host,
+      @Nullable BackupStatus backups) {
     this.backups = backups;
     this.store = store;
+    this.history = history;
     this.config = config;
     this.mode = mode;
     this.passwords = new Passwords(config.auth().bcryptCost());
@@ -90,7 +99,8 @@ final class Services {
             mode.clusterService(store).bindService(),
             new MaintenanceService(store, snapshots).bindService(),
             mode.takeoverService().bindService(),
-            new HistoryService(store, config.timing().requestTimeout(), backups, mode::followState)
+            new HistoryService(
+                    store, history, config.timing().requestTimeout(), backups, mode::followState)
                 .bindService())
         .map(this::guarded)
         .toList();
@@ -107,6 +117,7 @@ final class Services {
     return guarded(
         new DiagnosticsService(
                 store,
+                history.expiry(),
                 config,
                 () ->
                     mode.memberStatuses(store)

@@ -46,11 +46,9 @@ import dev.rowan.proto.rowanpb.MemoryStatus;
 import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.store.alarm.Alarms;
 import dev.rowan.store.apply.StoreState;
-import dev.rowan.store.history.HistoryStore;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.Scheduler;
 import dev.rowan.store.host.Threads;
-import dev.rowan.store.model.HistoryReach;
 import dev.rowan.store.model.Leadership;
 import dev.rowan.store.model.Origin;
 import dev.rowan.store.model.StoreView;
@@ -545,16 +543,7 @@ public final class Store implements AutoCloseable {
    */
   public HistoryResourcesResponse.Builder resources(
       ByteString prefix, Predicate<ByteString> readable) {
-    return parts
-        .resources
-        .list(prefix, readable)
-        .setQuota(parts.quotaReport.state(readable))
-        .setHistoryBytes(parts.historyBytes.getAsLong());
-  }
-
-  /** Returns how far back the history reaches, as last measured. */
-  public HistoryReach historyReach() {
-    return parts.historyReach.get();
+    return parts.resources.list(prefix, readable).setQuota(parts.quotaReport.state(readable));
   }
 
   /**
@@ -610,11 +599,6 @@ public final class Store implements AutoCloseable {
 
   public Authenticator authenticator() {
     return authenticator;
-  }
-
-  /** Returns the store's history, which may be read only on threads that are allowed to block. */
-  public HistoryStore history() {
-    return parts.history;
   }
 
   /** Returns the read-only access to the log that snapshots and backups need. */

@@ -23,8 +23,6 @@ import dev.rowan.store.compaction.Pruner;
 import dev.rowan.store.compaction.PruningPace;
 import dev.rowan.store.compaction.RowRemoval;
 import dev.rowan.store.failover.Failover;
-import dev.rowan.store.history.HistoryExpiry;
-import dev.rowan.store.history.HistoryStore;
 import dev.rowan.store.host.Deadlines;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.PacedJob;
@@ -43,7 +41,6 @@ import dev.rowan.store.maintenance.Quota;
 import dev.rowan.store.maintenance.SizeRefresh;
 import dev.rowan.store.maintenance.StoreSize;
 import dev.rowan.store.model.HistoryConfig;
-import dev.rowan.store.model.HistoryReach;
 import dev.rowan.store.model.Leadership;
 import dev.rowan.store.model.MirrorRows;
 import dev.rowan.store.quota.EarlyCompaction;
@@ -67,8 +64,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -104,7 +99,6 @@ final class StoreParts {
   final QuotaReport quotaReport;
   final HashCalls hashes;
   final Defragmenter defragmenter;
-  final HistoryStore history;
 
   /**
    * Whether clients can reach the store. False while the server is still initializing its services.
@@ -118,9 +112,6 @@ final class StoreParts {
 
   /** A callback that runs after each change of the head. It must not block. */
   volatile Runnable headMoved = () -> {};
-
-  volatile LongSupplier historyBytes = () -> 0;
-  volatile Supplier<HistoryReach> historyReach = () -> HistoryReach.UNKNOWN;
 
   /** Null unless other instances also append to the log. */
   final @Nullable Sharing sharing;
@@ -266,11 +257,6 @@ final class StoreParts {
             timeout,
             host.clock());
     defragmenter = new Defragmenter(log, sequencer, size, threads.defragmenting, host.metrics());
-    history =
-        new HistoryStore(log, index, state.values(), config.history(), host.memory(), host.clock());
-    history.awaitBeforeReads(removal.repair()::await);
-    history.markGaps(
-        () -> MirrorRows.gaps(state.ownership().committed().all().get(MirrorRows.GAPS)));
     resources = new Resources(index, host.clock());
     state.setListener(new Listener());
   }
@@ -340,8 +326,8 @@ final class StoreParts {
   }
 
   /**
-   * Starts the periodic tasks for lease, token and history expiry, and for measuring the store's
-   * size. Each task is retried if it fails.
+   * Starts the periodic tasks for lease and token expiry, and for measuring the store's size. Each
+   * task is retried if it fails.
    */
   private void startExpiry() {
     var leases = new LeaseExpiry(role.leadership(), role.elected(), this::submitInBackground);
@@ -366,31 +352,6 @@ final class StoreParts {
             }
           }
         });
-    var expiry =
-        new HistoryExpiry(
-            log,
-            config.history(),
-            sequencer,
-            health::foundNoSpace,
-            cluster::expiresHistory,
-            threads.history,
-            threads.timer);
-    historyBytes = expiry::bytes;
-    expiry.check(); // Check immediately, because the disk may be nearly full.
-    threads.every(HistoryExpiry.PERIOD, expiry::check);
-    host.metrics()
-        .gauge("rowan_history_bytes", "Bytes of the history's keys and values.", expiry::bytes);
-    historyReach = expiry::reach;
-    host.metrics()
-        .gauge(
-            "rowan_history_reach_seconds",
-            "Age of the oldest state that the history can restore.",
-            () -> expiry.reach().millis(host.clock().millis()) / 1000);
-    host.metrics()
-        .gauge(
-            "rowan_history_shortened",
-            "Whether the history has lost changes within its retention period.",
-            () -> expiry.reach().shortened() ? 1 : 0);
   }
 
   /**

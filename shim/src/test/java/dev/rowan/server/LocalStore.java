@@ -8,6 +8,7 @@ import dev.rowan.net.grpc.LocalChannel;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.store.Store;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.history.RunningHistory;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.request.LinearizableRead;
 import dev.rowan.support.CloseStack;
@@ -49,7 +50,14 @@ record LocalStore(Store store, LocalChannel local, CloseStack parts) implements 
   private static LocalChannel channel(Store store, Mode mode, ServerConfig config, Host host)
       throws Exception {
     return LocalChannel.open(
-        new Services(store, mode, config, host, null).all(),
+        new Services(
+                store,
+                RunningHistory.start(store, config.store().history()),
+                mode,
+                config,
+                host,
+                null)
+            .all(),
         config.limits().messageBytesMax(),
         CallTracers.none(),
         new ForwardedCredentials());

@@ -6,6 +6,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.kubernetes.KubernetesObject;
+import dev.rowan.base.kubernetes.ObjectYaml;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.GoProgram;
 import java.io.IOException;
@@ -42,7 +43,7 @@ final class KubernetesTypesIT {
       JsonObject sample = JsonParser.parseString(line).getAsJsonObject();
       byte[] stored = Base64.getDecoder().decode(sample.get("stored").getAsString());
       KubernetesObject object = KubernetesObject.of(ByteString.copyFrom(stored));
-      all.assertThat(Objects.requireNonNull(object).toYaml(true))
+      all.assertThat(ObjectYaml.of(Objects.requireNonNull(object), true))
           .as(sample.get("name").getAsString())
           .isEqualTo(sample.get("yaml").getAsString());
     }

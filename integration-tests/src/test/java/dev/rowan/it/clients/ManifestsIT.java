@@ -8,6 +8,7 @@ import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.kubernetes.KubernetesObject;
 import dev.rowan.base.kubernetes.Manifests;
+import dev.rowan.base.kubernetes.ObjectYaml;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
 import dev.rowan.it.Embedded;
@@ -215,9 +216,9 @@ final class ManifestsIT {
     JsonObject served = JsonParser.parseString(kubectl.api().get(path).body()).getAsJsonObject();
     served.getAsJsonObject("metadata").remove("resourceVersion");
     KubernetesObject same = KubernetesObject.of(ByteString.copyFromUtf8(served.toString()));
-    all.assertThat(object.toYaml(true))
+    all.assertThat(ObjectYaml.of(object, true))
         .as(path)
-        .isEqualTo(Objects.requireNonNull(same).toYaml(true));
+        .isEqualTo(ObjectYaml.of(Objects.requireNonNull(same), true));
   }
 
   /**

@@ -21,7 +21,9 @@ import dev.rowan.proto.rowanpb.KeyFilter;
 import dev.rowan.store.Authenticator;
 import dev.rowan.store.ReadPermit;
 import dev.rowan.store.Store;
+import dev.rowan.store.history.HistoryExpiry;
 import dev.rowan.store.history.HistoryStore;
+import dev.rowan.store.history.RunningHistory;
 import dev.rowan.store.host.Readers;
 import dev.rowan.store.request.Credentials;
 import dev.rowan.store.request.LinearizableRead;
@@ -57,12 +59,14 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
 
   private final Readers readers;
   private final HistoryStore history;
+  private final HistoryExpiry expiry;
 
   private final @Nullable BackupStatus backups;
   private final Supplier<@Nullable FollowState> follow;
 
   public HistoryService(
       Store store,
+      RunningHistory running,
       Duration requestTimeout,
       @Nullable BackupStatus backups,
       Supplier<@Nullable FollowState> follow) {
@@ -71,7 +75,8 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
     this.store = store;
     this.authenticator = store.authenticator();
     this.readers = store.scheduler().historyReads(requestTimeout.multipliedBy(TIMEOUT_FACTOR));
-    this.history = store.history();
+    this.history = running.reader();
+    this.expiry = running.expiry();
   }
 
   @Override
@@ -145,7 +150,7 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
 
   private HistoryResourcesResponse overview(ByteString prefix, Predicate<ByteString> readable) {
     HistoryResourcesResponse.Builder response =
-        store.resources(prefix, readable).setHeader(header());
+        store.resources(prefix, readable).setHistoryBytes(expiry.bytes()).setHeader(header());
     if (backups != null) {
       response.setBackup(backups.state());
     }

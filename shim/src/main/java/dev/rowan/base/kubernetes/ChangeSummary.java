@@ -46,7 +46,8 @@ public final class ChangeSummary {
         ? summary
         : summary
             .setKind(object.kind())
-            .setManager(object.managers().managerOfChange(ManagedFields.NONE, List.of(), false));
+            .setManager(
+                ManagedFields.of(object).managerOfChange(ManagedFields.NONE, List.of(), false));
   }
 
   /** Summarizes the deletion of a key. */
@@ -92,7 +93,8 @@ public final class ChangeSummary {
     List<String> path =
         addDifferences(old, now, !showSecrets && (old.isSecret() || now.isSecret()), summary);
     summary.setManager(
-        now.managers().managerOfChange(old.managers(), path, summary.getStatusOnly()));
+        ManagedFields.of(now)
+            .managerOfChange(ManagedFields.of(old), path, summary.getStatusOnly()));
   }
 
   /** Adds the differences to the summary, and returns the path of the first field that differs. */

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A Kubernetes object as kube-apiserver stores it: in protobuf, in JSON (custom resources), in
  * YAML, or encrypted. An instance keeps the raw value, and decodes it within the limits of a {@link
- * DecodeBudget} each time it is printed. Immutable.
+ * DecodeBudget} each time that it is needed. Immutable.
  */
 public final class KubernetesObject {
   /** The prefix of a runtime.Unknown message, which wraps the object's own message. */
@@ -217,29 +217,6 @@ public final class KubernetesObject {
     return format == Format.YAML;
   }
 
-  /**
-   * Returns the object as kubectl prints it. resourceVersion is omitted, because it is derived from
-   * the revision and isn't stored in the value. An object that is damaged or exceeds a decoding
-   * limit is shown in its stored form, with a comment that explains why.
-   *
-   * @param showSecrets whether to show the values of Secrets
-   */
-  public String toYaml(boolean showSecrets) {
-    boolean hidden = !showSecrets && isSecret();
-    try {
-      JsonObject tree = decode();
-      if (hidden) {
-        SecretValues.hideCopies(tree);
-        var _ = SecretValues.hide(tree);
-      }
-      return YamlPrinter.print(tree);
-    } catch (IOException e) {
-      return RawValues.describe(this, content, hidden, null);
-    } catch (LimitException e) {
-      return RawValues.describe(this, content, hidden, e);
-    }
-  }
-
   /** Returns the key under which the object is stored, or an empty key if it is unknown. */
   ByteString key() {
     return key;
@@ -255,6 +232,15 @@ public final class KubernetesObject {
 
   public boolean hasFinalizers() {
     return metadata.hasFinalizers();
+  }
+
+  /** Returns the object's protobuf message or text, or the encrypted value. */
+  ByteString content() {
+    return content;
+  }
+
+  boolean isProtobuf() {
+    return format == Format.PROTOBUF;
   }
 
   /** Returns the size in bytes of the value that this instance keeps in memory. */
@@ -314,21 +300,8 @@ public final class KubernetesObject {
     return tree;
   }
 
-  /**
-   * Returns the object's managed fields. The result is empty if the object has none or can't be
-   * decoded.
-   */
-  ManagedFields managers() {
-    try {
-      return format == Format.PROTOBUF
-          ? ManagedFields.ofProtobuf(content)
-          : ManagedFields.of(storedTree());
-    } catch (IOException | LimitException e) {
-      return ManagedFields.NONE;
-    }
-  }
-
-  private JsonObject storedTree() throws IOException {
+  /** Like {@link #decode}, but returns the object as it is stored. */
+  JsonObject storedTree() throws IOException {
     return switch (format) {
       case ENCRYPTED -> throw new IOException("the object is encrypted");
       case PROTOBUF -> treeOfProtobuf();

@@ -269,4 +269,13 @@ record ManagedFields(List<Entry> entries) {
                     && key.contains(name)
                     && containsPath(Json.object(fields, key), rest));
   }
+
+  /** Returns an object's managed fields, which are empty if it has none or can't be decoded. */
+  static ManagedFields of(KubernetesObject object) {
+    try {
+      return object.isProtobuf() ? ofProtobuf(object.content()) : of(object.storedTree());
+    } catch (IOException | LimitException e) {
+      return NONE;
+    }
+  }
 }

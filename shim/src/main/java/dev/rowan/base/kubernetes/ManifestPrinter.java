@@ -70,7 +70,7 @@ final class ManifestPrinter {
   }
 
   private void prepare(KubernetesObject object, JsonObject tree, ManifestEntry.Builder entry) {
-    ManagedFields managers = object.managers();
+    ManagedFields managers = ManagedFields.of(object);
     if (!owners.update(tree, object.namespace())) {
       entry.addChanges(
           "Its owner doesn't exist yet. Once it does, a second run adds the owner " + "reference.");
@@ -101,7 +101,7 @@ final class ManifestPrinter {
         now,
         Fate.UPDATED,
         (tree, entry) -> {
-          new ServerFields(now, tree, now.managers(), entry::addChanges).removeState();
+          new ServerFields(now, tree, ManagedFields.of(now), entry::addChanges).removeState();
           return restoreOwners(now, tree, former, entry);
         });
   }
@@ -120,8 +120,8 @@ final class ManifestPrinter {
         (tree, entry) -> {
           JsonObject metadata = Json.object(tree, "metadata");
           metadata.addProperty("resourceVersion", Long.toString(revision));
-          ManagedFields managers = now.managers();
-          ManagedFields formerManagers = former.managers();
+          ManagedFields managers = ManagedFields.of(now);
+          ManagedFields formerManagers = ManagedFields.of(former);
           boolean displaced = managers.displaces(formerManagers);
           if (displaced) {
             metadata.add("managedFields", managers.withFormerManagers(formerManagers));

@@ -149,7 +149,7 @@ public final class Manifests {
   private static @Nullable JsonObject content(KubernetesObject object) {
     JsonObject tree = object.tree();
     if (tree != null) {
-      new ServerFields(object, tree, object.managers(), _ -> {}).remove();
+      new ServerFields(object, tree, ManagedFields.of(object), _ -> {}).remove();
       tree.keySet().removeAll(Set.of("apiVersion", "status"));
       Json.object(tree, "metadata").keySet().retainAll(Set.of("labels", "annotations"));
       Json.object(tree, "spec").remove("volumeName");
@@ -174,7 +174,7 @@ public final class Manifests {
    * @param revision the revision of the object's last change
    */
   public void addForOwnership(KubernetesObject now, long revision, KubernetesObject former) {
-    if (lacksOwners(now, former) || now.managers().displaces(former.managers())) {
+    if (lacksOwners(now, former) || ManagedFields.of(now).displaces(ManagedFields.of(former))) {
       addDocument(now, ManifestOrder.rank(now), 0, () -> printer.replaced(now, revision, former));
       bytes += former.bytes();
     }

@@ -12,6 +12,7 @@ import dev.rowan.proto.rowanpb.ServerStatusRequest;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.store.LostWrites;
 import dev.rowan.store.Store;
+import dev.rowan.store.history.HistoryExpiry;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.model.HistoryReach;
@@ -40,6 +41,7 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
   private static final int LARGEST_RESOURCES = 5;
 
   private final Store store;
+  private final HistoryExpiry historyExpiry;
   private final ServerConfig config;
   private final Supplier<CompletableFuture<ServerStatus.Builder>> surroundings;
   private final Certificates certificates;
@@ -55,12 +57,14 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
    */
   public DiagnosticsService(
       Store store,
+      HistoryExpiry historyExpiry,
       ServerConfig config,
       Supplier<CompletableFuture<ServerStatus.Builder>> surroundings,
       Certificates certificates,
       Clock clock,
       Executor threads) {
     this.store = store;
+    this.historyExpiry = historyExpiry;
     this.config = config;
     this.surroundings = surroundings;
     this.certificates = certificates;
@@ -127,7 +131,7 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
         .setQuota(usage.getQuota())
         .setMemory(store.memory(store.authenticator().readablePrefixes(caller)))
         .addAllLargest(usage.getResourcesList().stream().limit(LARGEST_RESOURCES).toList())
-        .setHistoryBytes(usage.getHistoryBytes())
+        .setHistoryBytes(historyExpiry.bytes())
         .addAllCertificates(certificates.read());
     if (config.endpoint() instanceof Endpoint.Sqlite(Path file)) {
       status
@@ -136,7 +140,7 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
     }
     HistoryConfig history = config.store().history();
     if (history != null) {
-      HistoryReach reach = store.historyReach();
+      HistoryReach reach = historyExpiry.reach();
       status
           .setHistoryRetentionMs(history.retention().toMillis())
           .setHistoryReachMs(reach.millis(status.getTimeMs()))

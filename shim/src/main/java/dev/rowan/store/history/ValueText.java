@@ -2,6 +2,7 @@ package dev.rowan.store.history;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.kubernetes.KubernetesObject;
+import dev.rowan.base.kubernetes.ObjectYaml;
 import dev.rowan.base.kubernetes.RawValues;
 import dev.rowan.base.kubernetes.UndecodableValues;
 import dev.rowan.proto.rowanpb.HistoryRow;
@@ -29,7 +30,7 @@ final class ValueText {
     } else if (object.isYaml() && !hidden) {
       row.setText(RawValues.plain(value));
     } else {
-      row.setText(object.toYaml(form.showSecrets()));
+      row.setText(ObjectYaml.of(object, form.showSecrets()));
     }
   }
 }

@@ -45,7 +45,7 @@ class DecodeBudgetTest {
       throws Exception {
     KubernetesObject object = stored(value);
 
-    String yaml = onServersStack(() -> object.toYaml(false));
+    String yaml = onServersStack(() -> ObjectYaml.of(object, false));
 
     assertThat(yaml.substring(0, 300)).contains(", because " + reason);
     assertThat(yaml.length()).as("has the bytes").isGreaterThan(value.size());

@@ -37,7 +37,7 @@ class KubernetesObjectTest {
         {"apiVersion":"example.com/v1","kind":"W","metadata":{"name":"w"},"spec":{"t":"cut \\ud83d"}}
         """;
 
-    assertThat(stored(ByteString.copyFromUtf8(json.strip())).toYaml(false))
+    assertThat(ObjectYaml.of(stored(ByteString.copyFromUtf8(json.strip())), false))
         .contains("spec:", "cut ");
   }
 
@@ -51,7 +51,7 @@ class KubernetesObjectTest {
     assertThat(object.name()).isEqualTo("db");
     assertThat(object.uid()).isEqualTo("3f1c");
     assertThat(object.encryption()).isNull();
-    assertThat(object.toYaml(false))
+    assertThat(ObjectYaml.of(object, false))
         .isEqualTo(
             """
             apiVersion: apps/v1
@@ -109,7 +109,7 @@ class KubernetesObjectTest {
             """);
 
     assertThat(object.kind()).isEqualTo("Shop");
-    assertThat(object.toYaml(false))
+    assertThat(ObjectYaml.of(object, false))
         .isEqualTo(
             """
             apiVersion: example.com/v1
@@ -133,7 +133,7 @@ class KubernetesObjectTest {
 
     assertThat(object.encryption()).isEqualTo(provider);
     assertThat(object.kind()).isEmpty();
-    assertThat(object.toYaml(true))
+    assertThat(ObjectYaml.of(object, true))
         .isEqualTo(
             "# kube-apiserver has encrypted this object with %s: %s bytes.\n"
                 .formatted(provider, value.length()));
@@ -163,7 +163,7 @@ class KubernetesObjectTest {
         ByteString.copyFromUtf8("k8s\0")
             .concat(ByteString.copyFromUtf8(message.toStringUtf8().replace("Secret", "Tercet")));
 
-    assertThat(stored(renamed).toYaml(false))
+    assertThat(ObjectYaml.of(stored(renamed), false))
         .isEqualTo(
             """
             apiVersion: v1
@@ -181,8 +181,8 @@ class KubernetesObjectTest {
   void secretValuesAreHiddenUnlessRequested() {
     KubernetesObject secret = stored(decode(SECRET));
 
-    assertThat(secret.toYaml(true)).contains("  password: c2VjcmV0\n");
-    assertThat(secret.toYaml(false)).contains("  password: (hidden)\n");
+    assertThat(ObjectYaml.of(secret, true)).contains("  password: c2VjcmV0\n");
+    assertThat(ObjectYaml.of(secret, false)).contains("  password: (hidden)\n");
   }
 
   @ParameterizedTest
@@ -202,8 +202,8 @@ class KubernetesObjectTest {
             """
                 .formatted(copy));
 
-    assertThat(secret.toYaml(false)).contains("copy: (hidden)\n", "note: kept\n");
-    assertThat(secret.toYaml(true)).contains(copy);
+    assertThat(ObjectYaml.of(secret, false)).contains("copy: (hidden)\n", "note: kept\n");
+    assertThat(ObjectYaml.of(secret, true)).contains(copy);
   }
 
   /** A hex dump of the Secret would reveal its values, which are otherwise redacted. */
@@ -213,8 +213,8 @@ class KubernetesObjectTest {
     damaged[42] = 0x7F;
     KubernetesObject secret = stored(ByteString.copyFrom(damaged));
 
-    assertThat(secret.toYaml(false)).endsWith("can't decode the other fields: 52 bytes.\n");
-    assertThat(secret.toYaml(true)).contains("\n# 0a16");
+    assertThat(ObjectYaml.of(secret, false)).endsWith("can't decode the other fields: 52 bytes.\n");
+    assertThat(ObjectYaml.of(secret, true)).contains("\n# 0a16");
   }
 
   private static ByteString decode(String base64) {

@@ -97,9 +97,9 @@ class ServerFieldsTest {
   void fieldsSetByTheServerAreRemoved(String kind, String before, String after) {
     assertThat(manifest(object(kind, before)))
         .isEqualTo(
-            StoredObjects.objects(object(kind, after == null ? "{}" : after))
-                .getFirst()
-                .toYaml(true));
+            ObjectYaml.of(
+                StoredObjects.objects(object(kind, after == null ? "{}" : after)).getFirst(),
+                true));
   }
 
   /**
