@@ -1,7 +1,7 @@
 package dev.rowan.cli;
 
-import dev.rowan.backup.snapshot.CommandException;
-import dev.rowan.backup.snapshot.ProgressBar;
+import dev.rowan.base.command.CommandException;
+import dev.rowan.base.command.ProgressBar;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.quorum.StoppedStore;

@@ -1,19 +1,19 @@
 package dev.rowan.cli;
 
-import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.Export;
-import dev.rowan.backup.snapshot.ProgressBar;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.backup.snapshot.RestoreSource;
 import dev.rowan.backup.transfer.Copy;
 import dev.rowan.backup.transfer.KineImport;
 import dev.rowan.backup.transfer.LiveImport;
-import dev.rowan.backup.transfer.LiveSource;
+import dev.rowan.base.command.CommandException;
+import dev.rowan.base.command.ProgressBar;
 import dev.rowan.cli.inspect.Inspection;
-import dev.rowan.cli.inspect.StatusCommand;
 import dev.rowan.cli.inspect.Undelete;
+import dev.rowan.cli.status.StatusCommand;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.net.client.LiveSource;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.proto.rowanpb.SwitchRequest;
 import dev.rowan.quorum.SeededMember;

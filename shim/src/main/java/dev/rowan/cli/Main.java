@@ -1,13 +1,13 @@
 package dev.rowan.cli;
 
-import dev.rowan.backup.snapshot.CommandException;
-import dev.rowan.backup.snapshot.ProgressBar;
+import dev.rowan.base.command.CommandException;
+import dev.rowan.base.command.ProgressBar;
 import dev.rowan.cli.inspect.Inspection;
 import dev.rowan.cli.inspect.Inspector;
-import dev.rowan.cli.inspect.RemoteConsole;
 import dev.rowan.cli.inspect.StandardOutput;
-import dev.rowan.cli.inspect.StatusCommand;
 import dev.rowan.cli.inspect.Undelete;
+import dev.rowan.cli.status.RemoteConsole;
+import dev.rowan.cli.status.StatusCommand;
 import dev.rowan.pem.LenientCertificates;
 import dev.rowan.server.config.UsageException;
 import dev.rowan.telemetry.logging.InitialLogging;

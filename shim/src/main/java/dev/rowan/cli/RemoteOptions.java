@@ -1,8 +1,8 @@
 package dev.rowan.cli;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.base.etcd.HostPort;
+import dev.rowan.net.client.LiveSource;
 import dev.rowan.net.grpc.UnixSockets;
 import dev.rowan.server.config.Arguments;
 import dev.rowan.server.config.FlagValue;

@@ -1,6 +1,6 @@
 package dev.rowan.cli;
 
-import dev.rowan.cli.inspect.StatusCommand;
+import dev.rowan.cli.status.StatusCommand;
 import dev.rowan.server.config.Arguments;
 import dev.rowan.server.config.FlagValue;
 import dev.rowan.server.config.UsageException;

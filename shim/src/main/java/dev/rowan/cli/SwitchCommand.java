@@ -1,7 +1,7 @@
 package dev.rowan.cli;
 
-import dev.rowan.backup.snapshot.CommandException;
-import dev.rowan.backup.transfer.LiveEtcd;
+import dev.rowan.base.command.CommandException;
+import dev.rowan.net.client.LiveEtcd;
 import dev.rowan.proto.rowanpb.TakeoverGrpc;
 import io.grpc.StatusRuntimeException;
 import java.util.function.Consumer;

@@ -1,8 +1,8 @@
 package dev.rowan.mirror;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.snapshot.CommandException;
-import dev.rowan.backup.snapshot.TempFile;
+import dev.rowan.base.command.CommandException;
+import dev.rowan.base.command.TempFile;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.endpoint.Endpoint;

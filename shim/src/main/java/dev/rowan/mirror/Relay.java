@@ -24,7 +24,7 @@ import dev.rowan.proto.etcdserverpb.ResponseOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.proto.rowanpb.Ownership;
-import dev.rowan.store.RequestChecks;
+import dev.rowan.store.access.RequestChecks;
 import dev.rowan.store.host.Deadline;
 import dev.rowan.store.host.Deadlines;
 import dev.rowan.store.host.TimedCall;

@@ -6,6 +6,7 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.proto.rowanpb.Meta;
 import dev.rowan.proto.rowanpb.Row;
+import dev.rowan.store.model.RowCodec;
 import java.util.ArrayList;
 import java.util.List;
 

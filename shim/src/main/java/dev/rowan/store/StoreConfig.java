@@ -1,6 +1,7 @@
 package dev.rowan.store;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.store.access.RequestChecks;
 import dev.rowan.store.maintenance.Quota;
 import dev.rowan.store.maintenance.StoreSize;
 import dev.rowan.store.model.FailoverConfig;

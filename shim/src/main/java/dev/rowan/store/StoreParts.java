@@ -50,6 +50,7 @@ import dev.rowan.store.request.AuthCommand;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.Upstream;
+import dev.rowan.store.request.UpstreamLeadership;
 import dev.rowan.store.resources.Resources;
 import dev.rowan.store.sharing.LogPoller;
 import dev.rowan.store.sharing.ReadGate;

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.transfer.LiveEtcd;
-import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.mirror.source.SourceClient;
 import dev.rowan.mirror.source.SourceWatch;
+import dev.rowan.net.client.LiveEtcd;
+import dev.rowan.net.client.LiveSource;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;

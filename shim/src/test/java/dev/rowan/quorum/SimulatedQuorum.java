@@ -9,7 +9,7 @@ import dev.rowan.backup.archive.ArchiveImage;
 import dev.rowan.backup.archive.ArchiveKeys;
 import dev.rowan.backup.archive.RestoreChain;
 import dev.rowan.backup.bucket.BucketConfig;
-import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.base.command.Progress;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.dialects.LogException;
 import dev.rowan.harness.SmallDisk;

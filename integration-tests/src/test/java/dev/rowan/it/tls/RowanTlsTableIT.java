@@ -1,10 +1,10 @@
 package dev.rowan.it.tls;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.transfer.LiveEtcd;
-import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Launcher;
+import dev.rowan.net.client.LiveEtcd;
+import dev.rowan.net.client.LiveSource;
 import dev.rowan.raft.transport.Frame;
 import java.net.URI;
 import java.nio.ByteBuffer;

@@ -3,7 +3,7 @@ package dev.rowan.api.rpc;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.rowanpb.HistoryManifestsResponse;
-import dev.rowan.store.ReadPermit;
+import dev.rowan.store.access.ReadPermit;
 import dev.rowan.store.history.HistoryManifests;
 import dev.rowan.store.history.ManifestFile;
 import dev.rowan.store.host.Readers;

@@ -1,8 +1,8 @@
 package dev.rowan.backup.archive;
 
 import dev.rowan.backup.bucket.BucketException;
-import dev.rowan.backup.snapshot.CommandException;
-import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.base.command.CommandException;
+import dev.rowan.base.command.Progress;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.rowanpb.Ready;

@@ -4,7 +4,7 @@ import com.google.common.io.ByteSource;
 import com.google.common.io.ByteStreams;
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.Snapshots;
-import dev.rowan.backup.snapshot.TempFile;
+import dev.rowan.base.command.TempFile;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.rowanpb.Ready;
 import dev.rowan.store.Store;

@@ -1,7 +1,7 @@
 package dev.rowan.backup.archive;
 
 import dev.rowan.backup.bucket.BucketException;
-import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.base.command.Progress;
 import dev.rowan.dialects.Head;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.proto.rowanpb.Ready;

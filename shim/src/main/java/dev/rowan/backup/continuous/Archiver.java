@@ -7,7 +7,7 @@ import dev.rowan.backup.archive.ArchivedSnapshot;
 import dev.rowan.backup.archive.Generation;
 import dev.rowan.backup.archive.RestorePoint;
 import dev.rowan.backup.bucket.BucketException;
-import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.rowanpb.LastWrite;
 import dev.rowan.proto.rowanpb.Pulse;

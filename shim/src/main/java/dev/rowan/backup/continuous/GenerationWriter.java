@@ -7,7 +7,7 @@ import dev.rowan.backup.archive.Generation;
 import dev.rowan.backup.archive.RestoreChain;
 import dev.rowan.backup.archive.RestorePoint;
 import dev.rowan.backup.archive.Segments;
-import dev.rowan.backup.snapshot.TempFile;
+import dev.rowan.base.command.TempFile;
 import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;

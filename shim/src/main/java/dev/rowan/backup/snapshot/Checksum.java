@@ -1,5 +1,6 @@
 package dev.rowan.backup.snapshot;
 
+import dev.rowan.base.command.CommandException;
 import dev.rowan.support.Digests;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -3,6 +3,7 @@ package dev.rowan.backup.snapshot;
 import com.google.gson.JsonParseException;
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.bolt.BoltReader;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.proto.mvccpb.KeyValue;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

@@ -1,5 +1,8 @@
 package dev.rowan.backup.snapshot;
 
+import dev.rowan.base.command.CommandException;
+import dev.rowan.base.command.Progress;
+import dev.rowan.base.command.TempFile;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;

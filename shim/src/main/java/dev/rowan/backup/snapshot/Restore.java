@@ -4,6 +4,9 @@ import static java.util.Objects.requireNonNull;
 
 import dev.rowan.backup.snapshot.bolt.BoltReader;
 import dev.rowan.backup.snapshot.bolt.DamagedException;
+import dev.rowan.base.command.CommandException;
+import dev.rowan.base.command.Progress;
+import dev.rowan.base.command.TempFile;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.endpoint.Endpoint;

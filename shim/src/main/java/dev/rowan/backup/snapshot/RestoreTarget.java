@@ -1,5 +1,6 @@
 package dev.rowan.backup.snapshot;
 
+import dev.rowan.base.command.CommandException;
 import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.Head;

@@ -1,5 +1,6 @@
 package dev.rowan.backup.snapshot;
 
+import dev.rowan.base.command.CommandException;
 import dev.rowan.dialects.RowId;
 import dev.rowan.store.model.RevisionSkip;
 import java.time.Duration;

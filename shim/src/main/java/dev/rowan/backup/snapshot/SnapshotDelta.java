@@ -2,6 +2,7 @@ package dev.rowan.backup.snapshot;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.bolt.BoltReader;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;

@@ -3,6 +3,7 @@ package dev.rowan.backup.snapshot;
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.bolt.BoltBucket;
 import dev.rowan.backup.snapshot.bolt.BoltWriter;
+import dev.rowan.base.command.TempFile;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;

@@ -3,6 +3,7 @@ package dev.rowan.backup.snapshot;
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.bolt.BoltReader;
 import dev.rowan.backup.snapshot.bolt.DamagedException;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.base.etcd.Version;
 import java.io.IOException;
 import java.util.regex.Matcher;

@@ -1,6 +1,7 @@
 package dev.rowan.backup.snapshot;
 
 import dev.rowan.backup.snapshot.bolt.BoltReader;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
 import java.io.IOException;

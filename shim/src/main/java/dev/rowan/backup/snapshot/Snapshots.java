@@ -2,6 +2,7 @@ package dev.rowan.backup.snapshot;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.rowan.base.command.TempFile;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.Version;
 import dev.rowan.dialects.Head;

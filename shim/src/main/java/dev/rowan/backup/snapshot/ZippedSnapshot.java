@@ -1,5 +1,7 @@
 package dev.rowan.backup.snapshot;
 
+import dev.rowan.base.command.CommandException;
+import dev.rowan.base.command.TempFile;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;

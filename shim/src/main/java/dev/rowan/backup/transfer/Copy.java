@@ -1,11 +1,11 @@
 package dev.rowan.backup.transfer;
 
-import dev.rowan.backup.snapshot.CommandException;
-import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.backup.snapshot.RestoreTarget;
 import dev.rowan.backup.snapshot.SnapshotBucket;
+import dev.rowan.base.command.CommandException;
+import dev.rowan.base.command.Progress;
 import dev.rowan.dialects.ContinuityCheck;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;

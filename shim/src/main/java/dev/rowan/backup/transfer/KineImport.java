@@ -1,10 +1,10 @@
 package dev.rowan.backup.transfer;
 
-import dev.rowan.backup.snapshot.CommandException;
-import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.backup.snapshot.RestoreTarget;
+import dev.rowan.base.command.CommandException;
+import dev.rowan.base.command.Progress;
 import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;

@@ -1,14 +1,16 @@
 package dev.rowan.backup.transfer;
 
-import dev.rowan.backup.snapshot.CommandException;
-import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.backup.snapshot.RestoreTarget;
-import dev.rowan.backup.snapshot.TempFile;
+import dev.rowan.base.command.CommandException;
+import dev.rowan.base.command.Progress;
+import dev.rowan.base.command.TempFile;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.net.client.LiveEtcd;
+import dev.rowan.net.client.LiveSource;
 import dev.rowan.proto.etcdserverpb.HashKVResponse;
 import dev.rowan.proto.etcdserverpb.SnapshotResponse;
 import dev.rowan.store.model.KvHash;

@@ -10,7 +10,7 @@ import java.util.Locale;
 import java.util.function.Function;
 
 /** Finds the problems that only a comparison of several servers reveals. Stateless. */
-final class Differences {
+public final class Differences {
   /** A flag that must have the same value on all servers of a store. */
   private record Setting(String flag, Function<ServerStatus, String> value) {}
 
@@ -24,7 +24,7 @@ final class Differences {
 
   private Differences() {}
 
-  static List<Problem> of(List<ServerStatus> servers) {
+  public static List<Problem> of(List<ServerStatus> servers) {
     if (differ(servers, ServerStatus::getClusterId)) {
       return List.of(
           Problem.newBuilder()

@@ -2,7 +2,7 @@ package dev.rowan.cli.inspect;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.base.command.CommandException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

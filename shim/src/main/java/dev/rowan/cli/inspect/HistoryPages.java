@@ -2,7 +2,7 @@ package dev.rowan.cli.inspect;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
-import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.proto.rowanpb.HistoryActivityRequest;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
 import dev.rowan.proto.rowanpb.HistoryChangesResponse;

@@ -1,6 +1,6 @@
 package dev.rowan.cli.inspect;
 
-import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.proto.rowanpb.HistoryActivityRequest;
 import dev.rowan.proto.rowanpb.HistoryActivityResponse;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;

@@ -1,7 +1,7 @@
 package dev.rowan.cli.inspect;
 
-import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.net.client.LiveSource;
 import dev.rowan.proto.rowanpb.Moment;
 import java.util.List;
 

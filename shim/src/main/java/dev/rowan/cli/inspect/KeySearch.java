@@ -1,7 +1,7 @@
 package dev.rowan.cli.inspect;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.base.kubernetes.ResourcePaths;
 import dev.rowan.cli.inspect.KeyNames.Keys;

@@ -1,8 +1,8 @@
 package dev.rowan.cli.inspect;
 
-import dev.rowan.backup.snapshot.CommandException;
-import dev.rowan.backup.transfer.LiveEtcd;
-import dev.rowan.backup.transfer.LiveSource;
+import dev.rowan.base.command.CommandException;
+import dev.rowan.net.client.LiveEtcd;
+import dev.rowan.net.client.LiveSource;
 import dev.rowan.proto.rowanpb.HistoryActivityRequest;
 import dev.rowan.proto.rowanpb.HistoryActivityResponse;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** Reads the history from a running server. */
-final class ServedHistory implements HistorySource {
+public final class ServedHistory implements HistorySource {
   /** The timeouts for fetching one page of results and for streaming all manifests. */
   private static final int CALL_SECONDS = 60;
 
@@ -34,7 +34,7 @@ final class ServedHistory implements HistorySource {
   }
 
   /** Connects to the first server that responds. */
-  static ServedHistory open(List<LiveSource> servers) throws CommandException {
+  public static ServedHistory open(List<LiveSource> servers) throws CommandException {
     return new ServedHistory(LiveEtcd.connectAny(servers));
   }
 
@@ -81,7 +81,7 @@ final class ServedHistory implements HistorySource {
   }
 
   /** Fails if the server is too old to support the full History service. */
-  void requireCurrent() throws CommandException {
+  public void requireCurrent() throws CommandException {
     var _ =
         call(channel ->
             HistoryGrpc.newBlockingStub(channel)
@@ -89,7 +89,7 @@ final class ServedHistory implements HistorySource {
                 .activity(HistoryActivityRequest.newBuilder().setUntilMs(1).build()));
   }
 
-  LiveEtcd server() {
+  public LiveEtcd server() {
     return server;
   }
 

@@ -1,9 +1,9 @@
 package dev.rowan.cli.inspect;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.snapshot.CommandException;
-import dev.rowan.backup.transfer.LiveSource;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.base.kubernetes.KubernetesObject;
+import dev.rowan.net.client.LiveSource;
 import dev.rowan.proto.etcdserverpb.Compare;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;

@@ -11,14 +11,14 @@ import java.util.stream.Stream;
  * Escapes stored text for display in terminals and comments. Otherwise a terminal would interpret
  * control characters, and a line break would terminate a comment.
  */
-final class VisibleText {
+public final class VisibleText {
   /** Matches characters that control a terminal, break a line, or change the text direction. */
   private static final Pattern INVISIBLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
 
   private VisibleText() {}
 
   /** Returns the text on a single line, with invisible characters escaped. */
-  static String of(String text) {
+  public static String of(String text) {
     return INVISIBLE
         .matcher(text)
         .replaceAll(found -> Matcher.quoteReplacement(escape(found.group().codePointAt(0))));

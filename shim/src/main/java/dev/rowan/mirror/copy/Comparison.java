@@ -1,6 +1,6 @@
 package dev.rowan.mirror.copy;
 
-import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.Replies;
 import dev.rowan.mirror.source.BlockingCalls;

@@ -1,7 +1,7 @@
 package dev.rowan.mirror.copy;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.mirror.source.BlockingCalls;
 import dev.rowan.mirror.source.Source;

@@ -1,10 +1,10 @@
 package dev.rowan.mirror.copy;
 
-import dev.rowan.backup.snapshot.CommandException;
-import dev.rowan.backup.snapshot.CommandException.Unverified;
-import dev.rowan.backup.snapshot.TempFile;
 import dev.rowan.backup.transfer.Imported;
 import dev.rowan.backup.transfer.LiveImport;
+import dev.rowan.base.command.CommandException;
+import dev.rowan.base.command.CommandException.Unverified;
+import dev.rowan.base.command.TempFile;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.Head;

@@ -2,11 +2,11 @@ package dev.rowan.mirror.copy;
 
 import com.google.common.collect.Comparators;
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.snapshot.CommandException;
-import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.SnapshotDelta;
-import dev.rowan.backup.snapshot.TempFile;
 import dev.rowan.backup.transfer.LiveImport;
+import dev.rowan.base.command.CommandException;
+import dev.rowan.base.command.Progress;
+import dev.rowan.base.command.TempFile;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.mirror.source.BlockingCalls;

@@ -1,17 +1,17 @@
 package dev.rowan.mirror.copy;
 
-import dev.rowan.backup.snapshot.CommandException;
-import dev.rowan.backup.snapshot.TempFile;
-import dev.rowan.backup.transfer.LiveEtcd;
+import dev.rowan.base.command.CommandException;
+import dev.rowan.base.command.TempFile;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.mirror.source.SourceClient;
+import dev.rowan.net.client.LiveEtcd;
 import dev.rowan.proto.etcdserverpb.AlarmMember;
 import dev.rowan.proto.etcdserverpb.AlarmType;
 import dev.rowan.proto.etcdserverpb.AuthStatusRequest;
 import dev.rowan.proto.etcdserverpb.AuthStatusResponse;
 import dev.rowan.proto.etcdserverpb.StatusResponse;
 import dev.rowan.proto.rowanpb.Ownership;
-import dev.rowan.store.RequestChecks;
+import dev.rowan.store.access.RequestChecks;
 import dev.rowan.store.model.MirrorRows;
 import dev.rowan.store.request.AuthCommand;
 import dev.rowan.store.request.Command;

@@ -1,10 +1,10 @@
 package dev.rowan.mirror.source;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.snapshot.CommandException;
-import dev.rowan.backup.transfer.LiveEtcd;
-import dev.rowan.backup.transfer.LiveSource;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.base.etcd.HostPort;
+import dev.rowan.net.client.LiveEtcd;
+import dev.rowan.net.client.LiveSource;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package dev.rowan.mirror.source;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.rowan.backup.transfer.LiveEtcd;
+import dev.rowan.net.client.LiveEtcd;
 import io.grpc.Status;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -2,8 +2,8 @@ package dev.rowan.mirror.source;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.rowan.backup.transfer.LiveEtcd;
 import dev.rowan.base.etcd.Replies;
+import dev.rowan.net.client.LiveEtcd;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;

@@ -1,8 +1,8 @@
 package dev.rowan.mirror.source;
 
-import dev.rowan.backup.snapshot.CommandException;
-import dev.rowan.backup.transfer.LiveEtcd;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.net.client.LiveEtcd;
 import dev.rowan.proto.rowanpb.Ownership;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;

@@ -1,6 +1,6 @@
 package dev.rowan.mirror.source;
 
-import dev.rowan.backup.snapshot.TempFile;
+import dev.rowan.base.command.TempFile;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
 import dev.rowan.proto.etcdserverpb.WatchGrpc;

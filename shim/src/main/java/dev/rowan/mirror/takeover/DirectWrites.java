@@ -4,7 +4,7 @@ import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.TextFormat;
-import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.mirror.copy.LocalCopy;
 import dev.rowan.mirror.copy.MirrorTiming;

@@ -1,6 +1,6 @@
 package dev.rowan.mirror.takeover;
 
-import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.mirror.copy.EventCopier;
 import dev.rowan.mirror.copy.Lag;
 import dev.rowan.mirror.copy.LocalCopy;

@@ -1,7 +1,7 @@
 package dev.rowan.mirror.takeover;
 
 import com.google.common.base.Throwables;
-import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.mirror.source.Source;
 import dev.rowan.mirror.source.SourceClient;
 import dev.rowan.mirror.source.SourceUrls;

@@ -1,7 +1,7 @@
 package dev.rowan.mirror.takeover;
 
 import com.google.common.base.Joiner;
-import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.mirror.copy.Comparison;

@@ -1,6 +1,6 @@
 package dev.rowan.mirror.takeover;
 
-import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.mirror.source.MirrorConfig;
 import dev.rowan.mirror.source.SourceClient;

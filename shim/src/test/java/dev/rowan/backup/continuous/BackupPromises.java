@@ -8,7 +8,7 @@ import dev.rowan.backup.archive.ArchiveKeys;
 import dev.rowan.backup.archive.Generation;
 import dev.rowan.backup.archive.RestoreChain;
 import dev.rowan.backup.continuous.SimulatedServer.World;
-import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.base.command.Progress;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.rowanpb.BackupState;
 import dev.rowan.store.StoreInternals;

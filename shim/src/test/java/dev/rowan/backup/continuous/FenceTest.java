@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.ArchiveKeys;
 import dev.rowan.backup.archive.ArchiveReport;
-import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.base.command.Progress;
 import dev.rowan.proto.rowanpb.Pulse;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.backup.archive.ArchiveReport;
 import dev.rowan.backup.bucket.Bucket;
-import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.base.command.Progress;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;

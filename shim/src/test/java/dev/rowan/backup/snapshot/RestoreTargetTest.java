@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.Head;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.bolt.BoltReader;
 import dev.rowan.backup.snapshot.bolt.DamagedException;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;

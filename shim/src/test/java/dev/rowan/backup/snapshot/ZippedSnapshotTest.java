@@ -3,6 +3,8 @@ package dev.rowan.backup.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rowan.base.command.CommandException;
+import dev.rowan.base.command.Progress;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.quorum.PeerUrl;

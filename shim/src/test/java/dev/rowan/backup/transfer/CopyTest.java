@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.RestoreReport;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.Head;

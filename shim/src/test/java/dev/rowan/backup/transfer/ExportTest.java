@@ -3,12 +3,12 @@ package dev.rowan.backup.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.Export;
-import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.backup.snapshot.RestoreSource;
+import dev.rowan.base.command.CommandException;
+import dev.rowan.base.command.Progress;
 import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.endpoint.Endpoint;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.snapshot.CommandException;
-import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.RestoreReport;
+import dev.rowan.base.command.CommandException;
+import dev.rowan.base.command.Progress;
 import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.dialects.KineSummary;
 import dev.rowan.dialects.LogException;

@@ -3,9 +3,11 @@ package dev.rowan.backup.transfer;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.snapshot.Progress;
-import dev.rowan.backup.snapshot.TempFile;
+import dev.rowan.base.command.Progress;
+import dev.rowan.base.command.TempFile;
 import dev.rowan.harness.Suite;
+import dev.rowan.net.client.LiveEtcd;
+import dev.rowan.net.client.LiveSource;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.transfer.LiveEtcd;
-import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.base.etcd.Replies;
+import dev.rowan.net.client.LiveEtcd;
+import dev.rowan.net.client.LiveSource;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;

@@ -2,7 +2,7 @@ package dev.rowan.server.start;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.Export;
-import dev.rowan.backup.snapshot.Progress;
+import dev.rowan.base.command.Progress;
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
 import dev.rowan.dialects.endpoint.Endpoint;

@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.Export;
-import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreSource;
 import dev.rowan.backup.snapshot.RestoreTarget;
 import dev.rowan.backup.snapshot.bolt.BoltBucket;
 import dev.rowan.backup.snapshot.bolt.BoltWriter;
 import dev.rowan.backup.transfer.KineImport;
+import dev.rowan.base.command.Progress;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.cli.Main;
 import dev.rowan.dialects.endpoint.Endpoint;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.io.Resources;
-import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreSource;
 import dev.rowan.backup.transfer.KineImport;
+import dev.rowan.base.command.Progress;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.cli.Main;
 import dev.rowan.dialects.endpoint.Endpoint;

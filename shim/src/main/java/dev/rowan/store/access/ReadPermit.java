@@ -1,4 +1,4 @@
-package dev.rowan.store;
+package dev.rowan.store.access;
 
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.store.auth.AuthStore;

@@ -1,4 +1,4 @@
-package dev.rowan.store;
+package dev.rowan.store.access;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdError;

@@ -1,4 +1,4 @@
-package dev.rowan.store;
+package dev.rowan.store.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;

@@ -1,4 +1,4 @@
-package dev.rowan.backup.transfer;
+package dev.rowan.net.client;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.HostPort;

@@ -1,4 +1,4 @@
-package dev.rowan.store;
+package dev.rowan.store.read;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
@@ -10,6 +10,7 @@ import dev.rowan.proto.etcdserverpb.RangeRequest.SortTarget;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
 import dev.rowan.proto.etcdserverpb.RangeStreamResponse;
 import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.store.access.ReadPermit;
 import dev.rowan.store.apply.ResponseRows;
 import dev.rowan.store.apply.Selection;
 import dev.rowan.store.index.KeyIndexView;

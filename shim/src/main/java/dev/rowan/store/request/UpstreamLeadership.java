@@ -1,14 +1,13 @@
-package dev.rowan.store;
+package dev.rowan.store.request;
 
 import dev.rowan.store.model.Leadership;
-import dev.rowan.store.request.Upstream;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * The leadership state of a mirror. It reports no leader while the source is unreachable. This
  * class is thread-safe.
  */
-record UpstreamLeadership(Leadership own, Upstream upstream) implements Leadership {
+public record UpstreamLeadership(Leadership own, Upstream upstream) implements Leadership {
   @Override
   public LeaderStatus progress() {
     LeaderStatus progress = own.progress();

@@ -1,4 +1,4 @@
-package dev.rowan.store;
+package dev.rowan.store.access;
 
 import com.google.protobuf.MessageLite;
 import dev.rowan.base.etcd.EtcdError;
@@ -27,7 +27,7 @@ public record RequestChecks(int txnOpsMax, int requestBytesMax, long leaseTtlSec
    */
   private static final int ENVELOPE_BYTES = 18;
 
-  void range(RangeRequest request) {
+  public void range(RangeRequest request) {
     if (request.getKey().isEmpty()) {
       throw EtcdError.EMPTY_KEY.exception();
     }
@@ -38,7 +38,7 @@ public record RequestChecks(int txnOpsMax, int requestBytesMax, long leaseTtlSec
   }
 
   /** Rejects a streamed range that isn't in key order or that has filters (KV-20). */
-  void rangeStream(RangeRequest request) {
+  public void rangeStream(RangeRequest request) {
     range(request);
     boolean keyOrder =
         request.getSortTarget() == SortTarget.KEY && request.getSortOrder() != SortOrder.DESCEND;
@@ -55,7 +55,7 @@ public record RequestChecks(int txnOpsMax, int requestBytesMax, long leaseTtlSec
     }
   }
 
-  void put(PutRequest request) {
+  public void put(PutRequest request) {
     if (request.getKey().isEmpty()) {
       throw EtcdError.EMPTY_KEY.exception();
     }
@@ -67,14 +67,14 @@ public record RequestChecks(int txnOpsMax, int requestBytesMax, long leaseTtlSec
     }
   }
 
-  void deleteRange(DeleteRangeRequest request) {
+  public void deleteRange(DeleteRangeRequest request) {
     if (request.getKey().isEmpty()) {
       throw EtcdError.EMPTY_KEY.exception();
     }
   }
 
   /** Validates a transaction (KV-53 to KV-55). */
-  void txn(TxnRequest request) {
+  public void txn(TxnRequest request) {
     checkStructure(request, txnOpsMax);
     BranchKeys.check(request.getSuccessList());
     BranchKeys.check(request.getFailureList());
@@ -108,7 +108,7 @@ public record RequestChecks(int txnOpsMax, int requestBytesMax, long leaseTtlSec
   }
 
   /** Rejects a request that is too large. This check applies to every write (C-9). */
-  void size(MessageLite request) {
+  public void size(MessageLite request) {
     if (request.getSerializedSize() + ENVELOPE_BYTES > requestBytesMax) {
       throw EtcdError.REQUEST_TOO_LARGE.exception();
     }
@@ -129,11 +129,11 @@ public record RequestChecks(int txnOpsMax, int requestBytesMax, long leaseTtlSec
   /**
    * Returns whether a read-only transaction may be served from this instance's local state (KV-57).
    */
-  static boolean serializable(TxnRequest txn) {
+  public static boolean serializable(TxnRequest txn) {
     return serializable(txn.getSuccessList()) && serializable(txn.getFailureList());
   }
 
-  private static boolean serializable(List<RequestOp> ops) {
+  public private static boolean serializable(List<RequestOp> ops) {
     return ops.stream().allMatch(op -> op.getRequestRange().getSerializable());
   }
 }

@@ -1,4 +1,4 @@
-package dev.rowan.backup.snapshot;
+package dev.rowan.base.command;
 
 import com.google.common.io.ByteSource;
 import java.io.IOException;
@@ -54,7 +54,7 @@ public final class TempFile implements AutoCloseable {
   }
 
   /** Thrown if the disk doesn't have enough space for the file. */
-  static final class FullException extends IOException {
+  public static final class FullException extends IOException {
     private static final long serialVersionUID = 1;
 
     private FullException(Path directory, long free, long needed) {
@@ -159,7 +159,7 @@ public final class TempFile implements AutoCloseable {
    *
    * @throws FullException if the disk has become too full
    */
-  void written(long bytes) throws IOException {
+  public void written(long bytes) throws IOException {
     boolean due = written / UNSYNCED_BYTES != (written + bytes) / UNSYNCED_BYTES;
     written += bytes;
     if (due) {

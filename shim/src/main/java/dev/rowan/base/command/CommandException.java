@@ -1,4 +1,4 @@
-package dev.rowan.backup.snapshot;
+package dev.rowan.base.command;
 
 import dev.rowan.dialects.LogException;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +24,7 @@ public sealed class CommandException extends Exception {
 
     public final LogException failure;
 
-    Unverified(String message, LogException failure) {
+    public Unverified(String message, LogException failure) {
       super(message, failure);
       this.failure = failure;
     }

@@ -1,4 +1,4 @@
-package dev.rowan.backup.snapshot;
+package dev.rowan.base.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

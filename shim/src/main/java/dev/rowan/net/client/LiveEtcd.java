@@ -1,6 +1,6 @@
-package dev.rowan.backup.transfer;
+package dev.rowan.net.client;
 
-import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.HostPort;
 import dev.rowan.net.grpc.HostChannels;
@@ -263,7 +263,7 @@ public final class LiveEtcd implements AutoCloseable {
             .range(request));
   }
 
-  LeaseTimeToLiveResponse lease(long id) {
+  public LeaseTimeToLiveResponse lease(long id) {
     LeaseTimeToLiveRequest request = LeaseTimeToLiveRequest.newBuilder().setID(id).build();
     return call(on ->
         LeaseGrpc.newBlockingStub(on)
@@ -272,7 +272,7 @@ public final class LiveEtcd implements AutoCloseable {
   }
 
   /** Requests a snapshot, which the caller then reads in chunks. */
-  BlockingClientCall<?, SnapshotResponse> snapshot() {
+  public BlockingClientCall<?, SnapshotResponse> snapshot() {
     return MaintenanceGrpc.newBlockingV2Stub(channel)
         .snapshot(SnapshotRequest.getDefaultInstance());
   }

@@ -1,4 +1,4 @@
-package dev.rowan.store;
+package dev.rowan.store.read;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.memory.NoMemory;
@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * Logs and remembers the reads that can never fit in memory, because their client may retry forever
  * without telling anyone. Thread-safe.
  */
-final class RefusedReads {
+public final class RefusedReads {
 
   private static final Logger log = LoggerFactory.getLogger(RefusedReads.class);
 
@@ -23,9 +23,9 @@ final class RefusedReads {
   private volatile @Nullable Refusal latest;
 
   /** A refused read of a resource, whose prefix is empty if it is unknown. */
-  record Refusal(ByteString resource, long bytes, long millis) {}
+  public record Refusal(ByteString resource, long bytes, long millis) {}
 
-  RefusedReads(Clock clock) {
+  public RefusedReads(Clock clock) {
     this.clock = clock;
   }
 
@@ -44,7 +44,7 @@ final class RefusedReads {
     }
   }
 
-  @Nullable Refusal latest() {
+  public @Nullable Refusal latest() {
     return latest;
   }
 }

@@ -1,4 +1,4 @@
-package dev.rowan.quorum;
+package dev.rowan.store.model;
 
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;

@@ -1,4 +1,4 @@
-package dev.rowan.store;
+package dev.rowan.store.read;
 
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
@@ -24,16 +24,16 @@ import java.util.function.Supplier;
  * mirror is bypassed. In that case they are forwarded to the source as transactions. The methods
  * may be called from any thread and never block.
  */
-record UpstreamReads(KvReads local, Upstream upstream, Supplier<Ownership> ownership) {
-  void range(RangeRequest request, Credentials caller, StreamObserver<RangeResponse> reply) {
+public record UpstreamReads(KvReads local, Upstream upstream, Supplier<Ownership> ownership) {
+  public void range(RangeRequest request, Credentials caller, StreamObserver<RangeResponse> reply) {
     read(here -> local.range(request, caller, here), () -> relay(request, caller, reply), reply);
   }
 
-  void txn(TxnRequest request, Credentials caller, StreamObserver<TxnResponse> reply) {
+  public void txn(TxnRequest request, Credentials caller, StreamObserver<TxnResponse> reply) {
     read(here -> local.txn(request, caller, here), () -> relay(request, caller, reply), reply);
   }
 
-  void rangeStream(
+  public void rangeStream(
       RangeRequest request,
       int chunkBytes,
       Credentials caller,
@@ -82,7 +82,7 @@ record UpstreamReads(KvReads local, Upstream upstream, Supplier<Ownership> owner
    * Returns whether a waiting read failed because the mirror is bypassed. Such a read must be
    * forwarded to the source.
    */
-  static boolean mustReadFromSource(Throwable failure) {
+  public static boolean mustReadFromSource(Throwable failure) {
     return failure instanceof EtcdException e && e.error() == EtcdError.OWNER_CHANGED;
   }
 

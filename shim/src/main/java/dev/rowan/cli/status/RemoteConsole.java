@@ -1,9 +1,10 @@
-package dev.rowan.cli.inspect;
+package dev.rowan.cli.status;
 
 import dev.rowan.api.http.LoopbackConsole;
-import dev.rowan.backup.snapshot.CommandException;
-import dev.rowan.backup.transfer.LiveSource;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.cli.inspect.ServedHistory;
+import dev.rowan.net.client.LiveSource;
 import io.grpc.Status;
 import java.io.IOException;
 import java.time.Duration;

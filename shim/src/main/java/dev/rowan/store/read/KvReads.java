@@ -1,4 +1,4 @@
-package dev.rowan.store;
+package dev.rowan.store.read;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdError;
@@ -13,6 +13,9 @@ import dev.rowan.proto.etcdserverpb.RangeStreamResponse;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.store.access.Authenticator;
+import dev.rowan.store.access.ReadPermit;
+import dev.rowan.store.access.RequestChecks;
 import dev.rowan.store.apply.RangePlan;
 import dev.rowan.store.apply.ReadView;
 import dev.rowan.store.apply.ResponseRows;
@@ -46,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  * @param smallReads runs reads of a few keys, so that they never queue behind large range reads
  * @param largeReads runs all other reads
  */
-record KvReads(
+public record KvReads(
     Identity identity,
     Authenticator authenticator,
     KeyIndex index,
@@ -77,7 +80,8 @@ record KvReads(
   /** The rows selected by a range request, and the view in which they were found. */
   private record Found(KeyIndexView view, Selection selection) {}
 
-  void range(RangeRequest request, Credentials credentials, StreamObserver<RangeResponse> reply) {
+  public void range(
+      RangeRequest request, Credentials credentials, StreamObserver<RangeResponse> reply) {
 
     Context call = Context.current();
     whenCurrent(
@@ -228,7 +232,7 @@ record KvReads(
    * @param chunkBytes the target size of a chunk
    * @param rejected receives the error if the read is rejected before it has started
    */
-  void rangeStream(
+  public void rangeStream(
       RangeRequest request,
       int chunkBytes,
       Credentials credentials,
@@ -244,7 +248,7 @@ record KvReads(
   }
 
   /** Executes a read-only transaction. */
-  void txn(TxnRequest request, Credentials credentials, StreamObserver<TxnResponse> reply) {
+  public void txn(TxnRequest request, Credentials credentials, StreamObserver<TxnResponse> reply) {
 
     Context call = Context.current();
     whenCurrent(

@@ -1,4 +1,4 @@
-package dev.rowan.store;
+package dev.rowan.store.access;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdError;
@@ -9,6 +9,7 @@ import dev.rowan.proto.etcdserverpb.Compare;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.store.StoreConfig;
 import dev.rowan.store.auth.AuthState;
 import dev.rowan.store.auth.AuthStore;
 import dev.rowan.store.auth.SimpleTokens;
@@ -37,7 +38,8 @@ public final class Authenticator {
    * @param jwt the JWT settings, or null if simple tokens are used
    * @param sequencer used to record the use of simple tokens, so that other instances see it
    */
-  Authenticator(AuthStore store, StoreConfig.@Nullable SignedTokens jwt, Sequencer sequencer) {
+  public Authenticator(
+      AuthStore store, StoreConfig.@Nullable SignedTokens jwt, Sequencer sequencer) {
     this.store = store;
     this.jwt = jwt;
     this.sequencer = sequencer;
@@ -96,7 +98,7 @@ public final class Authenticator {
    * Returns whether the permissions may be stale relative to the visible data. If so, reads must
    * wait (T-8).
    */
-  boolean permissionsMayBeStale() {
+  public boolean permissionsMayBeStale() {
     return store.behind();
   }
 
@@ -114,7 +116,7 @@ public final class Authenticator {
    *
    * @throws EtcdException if the token is invalid, or its auth revision is outdated
    */
-  Caller caller(Credentials credentials) {
+  public Caller caller(Credentials credentials) {
     return caller(credentials, store.current());
   }
 
@@ -130,7 +132,7 @@ public final class Authenticator {
     return name == null ? "" : name;
   }
 
-  private Caller caller(Credentials credentials, AuthState state) {
+  public private Caller caller(Credentials credentials, AuthState state) {
     if (credentials.ofServer()) {
       return Caller.INTERNAL;
     }
@@ -204,7 +206,7 @@ public final class Authenticator {
    * Returns a permit for a read-only transaction, which needs permission for both of its branches
    * (A-14).
    */
-  ReadPermit permitRead(Credentials credentials, TxnRequest txn) {
+  public ReadPermit permitRead(Credentials credentials, TxnRequest txn) {
     AuthState state = store.current();
     if (!state.enabled()) {
       return ReadPermit.UNCONDITIONAL;

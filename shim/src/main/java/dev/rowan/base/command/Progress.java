@@ -1,4 +1,4 @@
-package dev.rowan.backup.snapshot;
+package dev.rowan.base.command;
 
 /**
  * Receives the progress of a transfer. It is called for every row, so implementations must be fast.

@@ -1,13 +1,14 @@
-package dev.rowan.cli.inspect;
+package dev.rowan.cli.status;
 
 import com.google.common.base.Throwables;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
-import dev.rowan.backup.snapshot.CommandException;
-import dev.rowan.backup.transfer.LiveEtcd;
-import dev.rowan.backup.transfer.LiveSource;
+import dev.rowan.base.command.CommandException;
 import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.cli.inspect.Differences;
 import dev.rowan.mirror.source.MirrorConfig;
+import dev.rowan.net.client.LiveEtcd;
+import dev.rowan.net.client.LiveSource;
 import dev.rowan.net.grpc.UnixSockets;
 import dev.rowan.proto.rowanpb.DiagnosticsGrpc;
 import dev.rowan.proto.rowanpb.MemberStatus;

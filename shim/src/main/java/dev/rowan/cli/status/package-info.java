@@ -1,0 +1,5 @@
+/** The commands {@code status} and {@code console}, which show a running server. */
+@NullMarked
+package dev.rowan.cli.status;
+
+import org.jspecify.annotations.NullMarked;
