@@ -224,14 +224,14 @@
         <directory>src/main/resources</directory>
         <filtering>true</filtering>
         <excludes>
-          <exclude>dev/rowan/api/http/console/</exclude>
+          <exclude>dev/rowan/features/history/console/</exclude>
         </excludes>
       </resource>
       <resource>
         <!-- The console's files aren't filtered, because JavaScript uses ${…} in template literals. -->
         <directory>src/main/resources</directory>
         <includes>
-          <include>dev/rowan/api/http/console/</include>
+          <include>dev/rowan/features/history/console/</include>
         </includes>
       </resource>
     </resources>

@@ -2,6 +2,7 @@ package dev.rowan;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
@@ -31,10 +32,6 @@ import dev.rowan.net.tls.TlsContexts;
 import dev.rowan.raft.member.RaftMembers;
 import dev.rowan.server.Server;
 import dev.rowan.server.config.ServerConfig;
-import dev.rowan.store.history.HistoryImage;
-import dev.rowan.store.history.HistoryManifests;
-import dev.rowan.store.history.HistoryStore;
-import dev.rowan.store.history.ManifestFile;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.Threads;
@@ -92,7 +89,7 @@ class ArchitectureTest {
       resideInAnyPackage(
               "dev.rowan.api.access",
               "dev.rowan.api.http",
-              "dev.rowan.quorum.members",
+              "dev.rowan.features.quorum.members",
               "dev.rowan.api.rpc")
           .or(describe("run on event loops", ArchitectureTest::runsOnEventLoops));
 
@@ -136,33 +133,47 @@ class ArchitectureTest {
     assertOrder(order);
   }
 
-  /**
-   * The history classes are exempt, because CLI commands use them to read a log without opening a
-   * store.
-   */
+  @Test
+  void eachFeatureDependsOnlyOnLowerFeatures() throws IOException {
+    List<String> features = listed("The features");
+    try (Stream<Path> directories =
+        Files.list(Sources.ROOT.resolve("shim/src/main/java/dev/rowan/features"))) {
+      assertThat(directories.map(directory -> String.valueOf(directory.getFileName())))
+          .containsExactlyInAnyOrderElementsOf(features);
+    }
+    assertOrder(features.stream().map(name -> "dev.rowan.features." + name + "..").toList());
+  }
+
+  /** The history is exempt, because it merges its rows with those of the index. */
   @Test
   void storeInternalsAreNotUsedOutsideTheStore() {
     var exported =
         resideInAnyPackage(
-                "dev.rowan.store",
-                "dev.rowan.store.request",
-                "dev.rowan.store.model",
-                "dev.rowan.store.host")
-            .or(
-                belongToAnyOf(
-                    HistoryStore.class,
-                    HistoryImage.class,
-                    HistoryManifests.class,
-                    ManifestFile.class));
+            "dev.rowan.store",
+            "dev.rowan.store.access",
+            "dev.rowan.store.request",
+            "dev.rowan.store.model",
+            "dev.rowan.store.host");
     var inner = resideInAPackage("dev.rowan.store..").and(not(exported));
+
     noClasses()
         .that()
-        .resideOutsideOfPackage("dev.rowan.store..")
+        .resideOutsideOfPackages("dev.rowan.store..", "dev.rowan.features.history")
         .should()
         .dependOnClassesThat(inner)
         .orShould()
         .callMethodWhere(
             describe("a part is returned", call -> inner.test(call.getTarget().getRawReturnType())))
+        .check(ROWAN);
+  }
+
+  @Test
+  void groupCommitKnowsNeitherFailoversNorTheKindOfLog() {
+    noClasses()
+        .that()
+        .resideInAPackage("dev.rowan.store.commit")
+        .should()
+        .dependOnClassesThat(resideInAPackage("..failover").or(assignableTo(CommitLog.class)))
         .check(ROWAN);
   }
 
@@ -180,7 +191,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void storeDoesNotDependOnNetworkingOrClusterPackages() {
+  void storeDoesNotDependOnNetworkingOrFeatures() {
     noClasses()
         .that()
         .resideInAPackage("dev.rowan.store..")
@@ -189,7 +200,7 @@ class ArchitectureTest {
         .resideInAnyPackage(
             "dev.rowan.net..",
             "dev.rowan.server..",
-            "dev.rowan.quorum..",
+            "dev.rowan.features..",
             "dev.rowan.raft..",
             "io.netty..")
         .check(ROWAN);
@@ -351,7 +362,7 @@ class ArchitectureTest {
         .and()
         .doNotHaveSimpleName("StoppedStore")
         .and()
-        .haveNameNotMatching("dev\\.rowan\\.quorum\\.SeededMember.*")
+        .haveNameNotMatching("dev\\.rowan\\.features\\.quorum\\.SeededMember.*")
         .and()
         .resideOutsideOfPackage("dev.rowan.server.start")
         .should()
@@ -377,17 +388,19 @@ class ArchitectureTest {
             "dev.rowan.server.start",
             "dev.rowan.store",
             "dev.rowan.store.apply",
-            "dev.rowan.store.commit",
             "dev.rowan.store.failover",
             "dev.rowan.dialects..",
-            "dev.rowan.store.history",
-            "dev.rowan.cli.inspect",
+            "dev.rowan.store.log",
+            "dev.rowan.store.sharing",
+            "dev.rowan.store.compaction",
+            "dev.rowan.features.history",
+            "dev.rowan.features.history.inspect",
             "dev.rowan.store.maintenance",
-            "dev.rowan.backup.transfer",
-            "dev.rowan.quorum",
-            "dev.rowan.backup.archive",
-            "dev.rowan.backup.continuous",
-            "dev.rowan.backup.snapshot")
+            "dev.rowan.features.backup.transfer",
+            "dev.rowan.features.quorum",
+            "dev.rowan.features.backup.archive",
+            "dev.rowan.features.backup.continuous",
+            "dev.rowan.features.backup.snapshot")
         .and()
         .doNotHaveSimpleName("HistoryExclusions")
         .and()
@@ -457,9 +470,9 @@ class ArchitectureTest {
         .that()
         .resideInAnyPackage(
             "dev.rowan.store..",
-            "dev.rowan.mirror..",
-            "dev.rowan.quorum..",
-            "dev.rowan.backup.continuous",
+            "dev.rowan.features.mirror..",
+            "dev.rowan.features.quorum..",
+            "dev.rowan.features.backup.continuous",
             "dev.rowan.server..")
         .and(not(belongToAnyOf(Clock.class)))
         .should()
@@ -552,7 +565,7 @@ class ArchitectureTest {
         .and()
         .doNotHaveSimpleName("LogOutput")
         .and()
-        .doNotHaveFullyQualifiedName("dev.rowan.mirror.source.Source")
+        .doNotHaveFullyQualifiedName("dev.rowan.features.mirror.source.Source")
         .should()
         .callCodeUnitWhere(describe("a thread is made", ArchitectureTest::makesThread))
         .check(ROWAN);

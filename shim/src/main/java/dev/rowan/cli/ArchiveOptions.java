@@ -1,7 +1,7 @@
 package dev.rowan.cli;
 
-import dev.rowan.backup.archive.ArchiveConfig;
-import dev.rowan.backup.archive.ArchiveReport;
+import dev.rowan.features.backup.archive.ArchiveConfig;
+import dev.rowan.features.backup.archive.ArchiveReport;
 import dev.rowan.server.config.Arguments;
 import dev.rowan.server.config.BackupOptions;
 import dev.rowan.server.config.Flag;

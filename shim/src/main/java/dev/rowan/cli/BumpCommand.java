@@ -4,7 +4,7 @@ import dev.rowan.base.command.CommandException;
 import dev.rowan.base.command.ProgressBar;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.quorum.StoppedStore;
+import dev.rowan.features.quorum.StoppedStore;
 import dev.rowan.server.config.Arguments;
 import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.FlagType;

@@ -1,10 +1,10 @@
 package dev.rowan.cli;
 
-import dev.rowan.cli.inspect.Inspection;
-import dev.rowan.cli.inspect.Inspection.Output;
-import dev.rowan.cli.inspect.Inspection.Query;
-import dev.rowan.cli.inspect.Inspection.Store;
-import dev.rowan.cli.inspect.KeyNames;
+import dev.rowan.features.history.inspect.Inspection;
+import dev.rowan.features.history.inspect.Inspection.Output;
+import dev.rowan.features.history.inspect.Inspection.Query;
+import dev.rowan.features.history.inspect.Inspection.Store;
+import dev.rowan.features.history.inspect.KeyNames;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.server.config.Arguments;
 import dev.rowan.server.config.Flag;

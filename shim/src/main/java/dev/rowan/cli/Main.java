@@ -2,12 +2,12 @@ package dev.rowan.cli;
 
 import dev.rowan.base.command.CommandException;
 import dev.rowan.base.command.ProgressBar;
-import dev.rowan.cli.inspect.Inspection;
-import dev.rowan.cli.inspect.Inspector;
-import dev.rowan.cli.inspect.StandardOutput;
-import dev.rowan.cli.inspect.Undelete;
 import dev.rowan.cli.status.RemoteConsole;
 import dev.rowan.cli.status.StatusCommand;
+import dev.rowan.features.history.inspect.Inspection;
+import dev.rowan.features.history.inspect.Inspector;
+import dev.rowan.features.history.inspect.StandardOutput;
+import dev.rowan.features.history.inspect.Undelete;
 import dev.rowan.pem.LenientCertificates;
 import dev.rowan.server.config.UsageException;
 import dev.rowan.telemetry.logging.InitialLogging;

@@ -1,12 +1,12 @@
 package dev.rowan.cli;
 
-import dev.rowan.backup.archive.ArchiveConfig;
-import dev.rowan.backup.archive.ArchiveRestore;
-import dev.rowan.backup.snapshot.RestoreSource;
-import dev.rowan.backup.snapshot.RevisionBump;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.features.backup.archive.ArchiveConfig;
+import dev.rowan.features.backup.archive.ArchiveRestore;
+import dev.rowan.features.backup.snapshot.RestoreSource;
+import dev.rowan.features.backup.snapshot.RevisionBump;
+import dev.rowan.features.quorum.SeededMember;
 import dev.rowan.proto.rowanpb.Moment;
-import dev.rowan.quorum.SeededMember;
 import dev.rowan.server.config.Arguments;
 import dev.rowan.server.config.BackupOptions;
 import dev.rowan.server.config.Flag;

@@ -2,8 +2,8 @@ package dev.rowan.cli;
 
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.base.etcd.Version;
-import dev.rowan.mirror.source.SourceLostException;
-import dev.rowan.quorum.MemberFailure;
+import dev.rowan.features.mirror.source.SourceLostException;
+import dev.rowan.features.quorum.MemberFailure;
 import dev.rowan.server.Server;
 import dev.rowan.server.config.Flags;
 import dev.rowan.support.Memory;

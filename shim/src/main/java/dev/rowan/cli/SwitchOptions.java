@@ -1,6 +1,6 @@
 package dev.rowan.cli;
 
-import dev.rowan.mirror.takeover.TakeoverService;
+import dev.rowan.features.mirror.takeover.TakeoverService;
 import dev.rowan.proto.rowanpb.SwitchRequest;
 import dev.rowan.proto.rowanpb.SwitchRequest.Action;
 import dev.rowan.server.config.Arguments;

@@ -1,13 +1,13 @@
 package dev.rowan.cli;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.archive.ArchiveConfig;
-import dev.rowan.backup.archive.ArchiveRestore;
-import dev.rowan.backup.snapshot.RestoreSource;
-import dev.rowan.backup.snapshot.RevisionBump;
 import dev.rowan.base.etcd.HostPort;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.dialects.endpoint.KineEndpoint;
+import dev.rowan.features.backup.archive.ArchiveConfig;
+import dev.rowan.features.backup.archive.ArchiveRestore;
+import dev.rowan.features.backup.snapshot.RestoreSource;
+import dev.rowan.features.backup.snapshot.RevisionBump;
 import dev.rowan.net.client.LiveSource;
 import dev.rowan.net.grpc.UnixSockets;
 import dev.rowan.proto.rowanpb.Moment;

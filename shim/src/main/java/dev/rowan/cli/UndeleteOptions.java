@@ -1,8 +1,8 @@
 package dev.rowan.cli;
 
-import dev.rowan.cli.inspect.KeyNames;
-import dev.rowan.cli.inspect.Undelete;
-import dev.rowan.cli.inspect.Undelete.Consent;
+import dev.rowan.features.history.inspect.KeyNames;
+import dev.rowan.features.history.inspect.Undelete;
+import dev.rowan.features.history.inspect.Undelete.Consent;
 import dev.rowan.server.config.Arguments;
 import dev.rowan.server.config.UsageException;
 import java.util.EnumSet;

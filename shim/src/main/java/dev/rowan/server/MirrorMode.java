@@ -1,9 +1,9 @@
 package dev.rowan.server;
 
 import dev.rowan.base.etcd.StartException;
-import dev.rowan.mirror.Mirror;
-import dev.rowan.mirror.copy.InitialCopy;
-import dev.rowan.mirror.source.MirrorConfig;
+import dev.rowan.features.mirror.Mirror;
+import dev.rowan.features.mirror.copy.InitialCopy;
+import dev.rowan.features.mirror.source.MirrorConfig;
 import dev.rowan.proto.rowanpb.FollowState;
 import dev.rowan.proto.rowanpb.MemberStatus;
 import dev.rowan.proto.rowanpb.ServerStatus;

@@ -2,7 +2,7 @@ package dev.rowan.server;
 
 import dev.rowan.api.access.LeaderlessGate;
 import dev.rowan.base.etcd.StartException;
-import dev.rowan.mirror.takeover.TakeoverService;
+import dev.rowan.features.mirror.takeover.TakeoverService;
 import dev.rowan.proto.rowanpb.FollowState;
 import dev.rowan.proto.rowanpb.MemberStatus;
 import dev.rowan.proto.rowanpb.ServerStatus;

@@ -5,7 +5,7 @@ import dev.rowan.api.http.StartPages.Stage;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
-import dev.rowan.quorum.QuorumConfig;
+import dev.rowan.features.quorum.QuorumConfig;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.server.start.LastServedWriter;
 import dev.rowan.server.start.Startup;

@@ -2,12 +2,12 @@ package dev.rowan.store;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.store.access.RequestChecks;
+import dev.rowan.store.access.SignedTokens;
 import dev.rowan.store.maintenance.Quota;
 import dev.rowan.store.maintenance.StoreSize;
 import dev.rowan.store.model.FailoverConfig;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.model.Retention;
-import dev.rowan.store.request.Caller;
 import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -98,10 +98,4 @@ public record StoreConfig(
    * @param stepPause the minimum pause between two steps
    */
   public record Compaction(Retention retention, int stepRowsMax, Duration stepPause) {}
-
-  /** Verifies JSON web tokens. Implementations must be thread-safe. */
-  public interface SignedTokens {
-    /** Returns the user that a token identifies, or null if the token is invalid. */
-    Caller.@Nullable AuthenticatedUser holder(String token);
-  }
 }

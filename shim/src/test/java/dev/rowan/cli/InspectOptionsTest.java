@@ -3,8 +3,8 @@ package dev.rowan.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rowan.cli.inspect.Inspection;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.features.history.inspect.Inspection;
 import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.Flags;
 import dev.rowan.server.config.UsageException;

@@ -3,10 +3,10 @@ package dev.rowan.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rowan.backup.snapshot.RestoreSource;
-import dev.rowan.backup.snapshot.RevisionBump;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.quorum.SeededMember;
+import dev.rowan.features.backup.snapshot.RestoreSource;
+import dev.rowan.features.backup.snapshot.RevisionBump;
+import dev.rowan.features.quorum.SeededMember;
 import dev.rowan.server.config.UsageException;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;

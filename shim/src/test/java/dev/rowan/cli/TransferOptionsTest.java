@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.snapshot.RestoreSource;
-import dev.rowan.backup.snapshot.RevisionBump;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.features.backup.snapshot.RestoreSource;
+import dev.rowan.features.backup.snapshot.RevisionBump;
 import dev.rowan.net.client.LiveSource;
 import dev.rowan.server.config.UsageException;
 import java.nio.file.Path;

@@ -3,8 +3,8 @@ package dev.rowan.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rowan.backup.archive.ArchiveNotes;
-import dev.rowan.backup.continuous.MissingBackup;
+import dev.rowan.features.backup.archive.ArchiveNotes;
+import dev.rowan.features.backup.continuous.MissingBackup;
 import dev.rowan.proto.rowanpb.ArchiveNote;
 import dev.rowan.store.Store;
 import dev.rowan.store.StoreInternals;

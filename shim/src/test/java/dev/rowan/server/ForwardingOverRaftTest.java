@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.features.quorum.UnreplicatedMembers;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.PutResponse;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
-import dev.rowan.quorum.UnreplicatedMembers;
 import dev.rowan.raft.Peer;
 import dev.rowan.raft.RaftMember;
 import java.nio.file.Path;

@@ -3,10 +3,10 @@ package dev.rowan.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.transfer.Imported;
-import dev.rowan.backup.transfer.LiveImport;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.embed.EmbeddedRowan;
+import dev.rowan.features.backup.transfer.Imported;
+import dev.rowan.features.backup.transfer.LiveImport;
 import dev.rowan.net.client.LiveSource;
 import dev.rowan.proto.etcdserverpb.AuthDisableRequest;
 import dev.rowan.proto.etcdserverpb.AuthEnableRequest;

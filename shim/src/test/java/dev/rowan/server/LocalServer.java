@@ -1,12 +1,12 @@
 package dev.rowan.server;
 
-import dev.rowan.backup.continuous.BackupConfig;
-import dev.rowan.backup.continuous.BackupErrors;
-import dev.rowan.backup.continuous.Backups;
 import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
-import dev.rowan.quorum.QuorumConfig;
+import dev.rowan.features.backup.continuous.BackupConfig;
+import dev.rowan.features.backup.continuous.BackupErrors;
+import dev.rowan.features.backup.continuous.Backups;
+import dev.rowan.features.quorum.QuorumConfig;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.store.Store;

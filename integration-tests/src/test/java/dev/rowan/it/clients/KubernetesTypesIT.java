@@ -6,7 +6,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.kubernetes.KubernetesObject;
-import dev.rowan.base.kubernetes.ObjectYaml;
+import dev.rowan.features.history.kubernetes.ObjectYaml;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.GoProgram;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package dev.rowan.it.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.features.quorum.members.MemberIds;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
@@ -11,7 +12,6 @@ import dev.rowan.proto.etcdserverpb.MemberAddRequest;
 import dev.rowan.proto.etcdserverpb.MemberAddResponse;
 import dev.rowan.proto.etcdserverpb.MemberListRequest;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
-import dev.rowan.quorum.members.MemberIds;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.LongStream;

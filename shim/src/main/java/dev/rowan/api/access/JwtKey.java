@@ -11,7 +11,7 @@ import com.nimbusds.jose.JWSVerifier;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import dev.rowan.base.etcd.EtcdError;
-import dev.rowan.store.StoreConfig;
+import dev.rowan.store.access.SignedTokens;
 import dev.rowan.store.request.Caller;
 import java.text.ParseException;
 import java.time.Duration;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Signs and verifies JSON web tokens (A-10). A token contains the user name and the auth revision,
  * so it needs no server-side state. Thread-safe.
  */
-public final class JwtKey implements StoreConfig.SignedTokens {
+public final class JwtKey implements SignedTokens {
   /** The maximum number of verified tokens to cache. Verifying a token takes up to 100 µs. */
   private static final int VERIFIED_MAX = 10_000;
 

@@ -28,7 +28,9 @@ import java.util.zip.GZIPOutputStream;
 public final class Console {
   static final String PATH = "/console";
 
-  /** The files in this package's resource directory. The first file is the HTML page. */
+  private static final String DIRECTORY = "/dev/rowan/features/history/console/";
+
+  /** The files in that resource directory. The first file is the HTML page. */
   static final List<String> FILES =
       List.of(
           "index.html",
@@ -130,7 +132,7 @@ public final class Console {
     }
 
     private static byte[] content(String name) {
-      try (InputStream resource = Console.class.getResourceAsStream("console/" + name)) {
+      try (InputStream resource = Console.class.getResourceAsStream(DIRECTORY + name)) {
         if (resource == null) {
           throw new IllegalStateException("this build is missing the console file " + name);
         }

@@ -1,9 +1,12 @@
 package dev.rowan.api.rpc;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.continuous.BackupStatus;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.dialects.LogException;
+import dev.rowan.features.backup.continuous.BackupStatus;
+import dev.rowan.features.history.HistoryExpiry;
+import dev.rowan.features.history.HistoryStore;
+import dev.rowan.features.history.RunningHistory;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
 import dev.rowan.proto.rowanpb.FollowState;
 import dev.rowan.proto.rowanpb.HistoryActivityRequest;
@@ -21,9 +24,6 @@ import dev.rowan.proto.rowanpb.KeyFilter;
 import dev.rowan.store.Store;
 import dev.rowan.store.access.Authenticator;
 import dev.rowan.store.access.ReadPermit;
-import dev.rowan.store.history.HistoryExpiry;
-import dev.rowan.store.history.HistoryStore;
-import dev.rowan.store.history.RunningHistory;
 import dev.rowan.store.host.Readers;
 import dev.rowan.store.request.Credentials;
 import dev.rowan.store.request.LinearizableRead;

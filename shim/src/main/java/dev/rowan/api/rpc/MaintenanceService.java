@@ -1,10 +1,10 @@
 package dev.rowan.api.rpc;
 
-import dev.rowan.backup.snapshot.Snapshots;
 import dev.rowan.base.etcd.DowngradeVersion;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Replies;
+import dev.rowan.features.backup.snapshot.Snapshots;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
 import dev.rowan.proto.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.rowan.proto.etcdserverpb.AlarmResponse;

@@ -2,10 +2,10 @@ package dev.rowan.api.rpc;
 
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.LogException;
+import dev.rowan.features.history.HistoryManifests;
+import dev.rowan.features.history.ManifestFile;
 import dev.rowan.proto.rowanpb.HistoryManifestsResponse;
 import dev.rowan.store.access.ReadPermit;
-import dev.rowan.store.history.HistoryManifests;
-import dev.rowan.store.history.ManifestFile;
 import dev.rowan.store.host.Readers;
 import io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;

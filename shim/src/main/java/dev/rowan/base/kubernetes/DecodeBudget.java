@@ -10,12 +10,12 @@ import java.time.Duration;
  * through this class, so that each node is accounted for. Every method throws a {@link
  * LimitException} when a limit is exceeded. Not thread-safe.
  */
-final class DecodeBudget {
+public final class DecodeBudget {
   /**
    * The maximum size of a value to decode, in bytes. kube-apiserver accepts requests of up to 3
    * MiB.
    */
-  static final int VALUE_BYTES_MAX = 8 << 20;
+  public static final int VALUE_BYTES_MAX = 8 << 20;
 
   /**
    * The maximum nesting depth of a tree. Real schemas are about 40 levels deep. A tree of the
@@ -63,7 +63,7 @@ final class DecodeBudget {
   private long treeBytes;
   private long textBytes;
 
-  static void requireDecodable(int valueBytes) {
+  public static void requireDecodable(int valueBytes) {
     if (valueBytes > VALUE_BYTES_MAX) {
       throw new LimitException("it is larger than " + (VALUE_BYTES_MAX >> 20) + " MiB");
     }
@@ -97,7 +97,7 @@ final class DecodeBudget {
     stack -= STACK_UNITS / depthMax;
   }
 
-  JsonObject object() {
+  public JsonObject object() {
     charge(OBJECT_BYTES);
     return new JsonObject();
   }
@@ -108,7 +108,7 @@ final class DecodeBudget {
   }
 
   /** Accounts for the memory of fields whose names are constants. */
-  void fields(int count) {
+  public void fields(int count) {
     charge((long) FIELD_BYTES * count);
   }
 
@@ -118,7 +118,7 @@ final class DecodeBudget {
     return name;
   }
 
-  JsonPrimitive text(String text) {
+  public JsonPrimitive text(String text) {
     charge(SCALAR_BYTES + (text.isEmpty() ? 0 : STRING_BYTES + text.length()));
     return text.isEmpty() ? EMPTY : new JsonPrimitive(text);
   }
@@ -157,7 +157,7 @@ final class DecodeBudget {
   }
 
   /** Adds the given number of bytes to the size of the printed output. */
-  void countPrinted(long bytes) {
+  public void countPrinted(long bytes) {
     textBytes += bytes;
     if (textBytes > TEXT_BYTES_MAX) {
       throw new LimitException("its YAML is larger than " + (TEXT_BYTES_MAX >> 20) + " MiB");

@@ -11,7 +11,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** Formats times, durations and numbers as Go does. */
-final class GoText {
+public final class GoText {
   /** Go's zero time (the first second of year 1), in seconds since the Unix epoch. */
   private static final long ZERO_TIME_SECONDS = -62_135_596_800L;
 
@@ -85,7 +85,7 @@ final class GoText {
    * Formats a JSON number for YAML. Integers are written out in full, and other numbers in a form
    * such as 1.5 or 1.5e+06.
    */
-  static String number(String json) {
+  public static String number(String json) {
     if (isShortInteger(json)) {
       return Long.toString(Long.parseLong(json));
     }

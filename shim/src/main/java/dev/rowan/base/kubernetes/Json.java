@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Set;
 
 /** Parses JSON into trees. Parsing throws a {@link LimitException} when a limit is exceeded. */
-final class Json {
+public final class Json {
   /**
    * The maximum nesting depth of the fields that are skipped while searching for an object's name.
    * Kubernetes doesn't accept deeper nesting either.
@@ -35,7 +35,7 @@ final class Json {
    *
    * @throws IOException if the input is not valid JSON
    */
-  static JsonElement parse(ByteString json, DecodeBudget budget) throws IOException {
+  public static JsonElement parse(ByteString json, DecodeBudget budget) throws IOException {
     try (JsonReader reader = reader(json)) {
       JsonElement value = value(reader, budget);
       requireEnd(reader);
@@ -145,7 +145,7 @@ final class Json {
   }
 
   /** Returns the object at the given path of field names, or an empty object if there is none. */
-  static JsonObject object(JsonObject from, String... path) {
+  public static JsonObject object(JsonObject from, String... path) {
     JsonObject object = from;
     for (String name : path) {
       object = object.get(name) instanceof JsonObject inner ? inner : new JsonObject();
@@ -154,7 +154,7 @@ final class Json {
   }
 
   /** Returns the objects in the named array, or an empty list if there is no such array. */
-  static List<JsonObject> objects(JsonObject from, String name) {
+  public static List<JsonObject> objects(JsonObject from, String name) {
     List<JsonObject> objects = new ArrayList<>();
     if (from.get(name) instanceof JsonArray array) {
       for (JsonElement element : array) {
@@ -167,7 +167,7 @@ final class Json {
   }
 
   /** Returns the named field as a string, or "" if it is missing or not a scalar. */
-  static String text(JsonObject from, String name) {
+  public static String text(JsonObject from, String name) {
     JsonElement value = from.get(name);
     return value != null && value.isJsonPrimitive() ? value.getAsString() : "";
   }

@@ -218,7 +218,7 @@ public final class KubernetesObject {
   }
 
   /** Returns the key under which the object is stored, or an empty key if it is unknown. */
-  ByteString key() {
+  public ByteString key() {
     return key;
   }
 
@@ -235,16 +235,16 @@ public final class KubernetesObject {
   }
 
   /** Returns the object's protobuf message or text, or the encrypted value. */
-  ByteString content() {
+  public ByteString content() {
     return content;
   }
 
-  boolean isProtobuf() {
+  public boolean isProtobuf() {
     return format == Format.PROTOBUF;
   }
 
   /** Returns the size in bytes of the value that this instance keeps in memory. */
-  long bytes() {
+  public long bytes() {
     return content.size();
   }
 
@@ -257,7 +257,7 @@ public final class KubernetesObject {
    * Returns the reference to the object's controller. All its fields are empty if the object has no
    * controller.
    */
-  Metadata.Owner controller() {
+  public Metadata.Owner controller() {
     return metadata.controller();
   }
 
@@ -265,21 +265,21 @@ public final class KubernetesObject {
    * Returns whether the object has the given API group and kind, in any version. The core group,
    * which includes Pods, is "".
    */
-  boolean is(String group, String ofKind) {
+  public boolean is(String group, String ofKind) {
     return kind.equals(ofKind) && group().equals(group);
   }
 
   /** Returns whether the object is of a built-in kind rather than a custom resource. */
-  boolean isBuiltIn() {
+  public boolean isBuiltIn() {
     return group().equals("apiextensions.k8s.io") || MessageTypes.of(apiVersion, kind) != null;
   }
 
-  String group() {
+  public String group() {
     return apiVersion.substring(0, Math.max(0, apiVersion.indexOf('/')));
   }
 
   /** Decodes the object like {@link #decode}, but returns null on failure. */
-  @Nullable JsonObject tree() {
+  public @Nullable JsonObject tree() {
     try {
       return decode();
     } catch (IOException | LimitException e) {
@@ -293,7 +293,7 @@ public final class KubernetesObject {
    * @throws IOException if the object is encrypted, damaged, or of an unknown kind
    * @throws LimitException if the object exceeds a limit
    */
-  JsonObject decode() throws IOException {
+  public JsonObject decode() throws IOException {
     JsonObject tree = storedTree();
     Json.object(tree, "metadata").remove("managedFields");
     ServedVersion.convert(tree);
@@ -301,7 +301,7 @@ public final class KubernetesObject {
   }
 
   /** Like {@link #decode}, but returns the object as it is stored. */
-  JsonObject storedTree() throws IOException {
+  public JsonObject storedTree() throws IOException {
     return switch (format) {
       case ENCRYPTED -> throw new IOException("the object is encrypted");
       case PROTOBUF -> treeOfProtobuf();

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * read on first use, and each message type is parsed when it is first needed. Safe for concurrent
  * use.
  */
-final class MessageTypes {
+public final class MessageTypes {
   private static final int OBJECT_META = 0;
 
   /** Maps "apiVersion kind" to the number of its message type. */
@@ -63,7 +63,7 @@ final class MessageTypes {
   }
 
   /** Returns all known kinds, each in the form "apiVersion kind". */
-  static Set<String> kinds() {
+  public static Set<String> kinds() {
     return Collections.unmodifiableSet(Loaded.TYPES.kinds.keySet());
   }
 

@@ -8,7 +8,7 @@ import com.google.protobuf.WireFormat;
 import java.io.IOException;
 
 /** The identity of an object and of its controller. Missing fields are empty. */
-record Metadata(
+public record Metadata(
     String namespace,
     String name,
     String uid,
@@ -21,8 +21,8 @@ record Metadata(
   private static final int NAME_CHARS_MAX = 512;
 
   /** An owner reference. An object's controller is the owner that manages it. */
-  record Owner(String group, String kind, String name, String uid) {
-    static Owner of(JsonObject reference) {
+  public record Owner(String group, String kind, String name, String uid) {
+    public static Owner of(JsonObject reference) {
       String version = Metadata.name(reference, "apiVersion");
       return new Owner(
           version.substring(0, Math.max(0, version.indexOf('/'))),
@@ -32,7 +32,7 @@ record Metadata(
     }
   }
 
-  static Metadata of(JsonObject metadata) {
+  public static Metadata of(JsonObject metadata) {
     JsonObject controller = new JsonObject();
     for (JsonObject owner : Json.objects(metadata, "ownerReferences")) {
       if (Json.text(owner, "controller").equals("true")) {
@@ -52,11 +52,11 @@ record Metadata(
    * Reads a name, and truncates it so that it is short enough to keep in memory and to print in
    * comments.
    */
-  static String name(JsonObject from, String field) {
+  public static String name(JsonObject from, String field) {
     return truncate(Json.text(from, field));
   }
 
-  static String truncate(String name) {
+  public static String truncate(String name) {
     return name.length() <= NAME_CHARS_MAX ? name : name.substring(0, NAME_CHARS_MAX) + "…";
   }
 

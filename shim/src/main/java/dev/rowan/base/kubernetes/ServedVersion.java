@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Converts stored objects as kube-apiserver does before it serves them. */
-final class ServedVersion {
+public final class ServedVersion {
   /**
    * The fields of a CustomResourceDefinition that apply to each of its versions, as pairs of the
    * v1beta1 name and the v1 name.
@@ -61,7 +61,7 @@ final class ServedVersion {
   }
 
   /** Converts an object from an obsolete API version to a served one, so that it can be applied. */
-  static void replace(JsonObject object) {
+  public static void replace(JsonObject object) {
     String kind = Json.text(object, "kind");
     String version = REPLACED.get(Json.text(object, "apiVersion") + " " + kind);
     if (version != null) {

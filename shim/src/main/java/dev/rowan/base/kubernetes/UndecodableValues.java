@@ -14,7 +14,7 @@ public final class UndecodableValues {
    * The prefix of a value in CBOR, which kube-apiserver writes if the feature gate
    * CBORServingAndStorage is enabled.
    */
-  static final ByteString CBOR = ByteString.fromHex("d9d9f7");
+  public static final ByteString CBOR = ByteString.fromHex("d9d9f7");
 
   private static final ByteString SECRETS = ByteString.copyFromUtf8("/registry/secrets/");
 
@@ -82,7 +82,7 @@ public final class UndecodableValues {
   }
 
   /** Returns whether a value looks as if kube-apiserver wrote it. */
-  static boolean mayBeObject(ByteString value) {
+  public static boolean mayBeObject(ByteString value) {
     return value.startsWith(KubernetesObject.PROTOBUF)
         || value.startsWith(CBOR)
         || containsApiVersion(value);

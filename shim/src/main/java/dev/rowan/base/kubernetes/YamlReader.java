@@ -25,7 +25,7 @@ import org.snakeyaml.engine.v2.events.SequenceStartEvent;
  * built from the parser's events, because the library's own trees have no limits on depth or size.
  * Not thread-safe.
  */
-final class YamlReader {
+public final class YamlReader {
   /**
    * The maximum size of the parser's buffer. It is large because the parser copies an unfinished
    * token each time it refills the buffer.
@@ -56,7 +56,7 @@ final class YamlReader {
    * @throws IOException if the value isn't a single YAML mapping
    * @throws LimitException if a limit is exceeded
    */
-  static JsonObject read(ByteString yaml, JsonObject root) throws IOException {
+  public static JsonObject read(ByteString yaml, JsonObject root) throws IOException {
     DecodeBudget.requireDecodable(yaml.size());
     String text = yaml.toStringUtf8();
     // These characters are rejected because Go's YAML 1.1 library treats them as line breaks and

@@ -1,4 +1,4 @@
-/** Decodes the objects that kube-apiserver stores, and prints them as YAML or as manifests. */
+/** Decodes the objects that kube-apiserver stores. */
 @NullMarked
 package dev.rowan.base.kubernetes;
 

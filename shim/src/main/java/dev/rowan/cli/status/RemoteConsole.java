@@ -3,7 +3,7 @@ package dev.rowan.cli.status;
 import dev.rowan.api.http.LoopbackConsole;
 import dev.rowan.base.command.CommandException;
 import dev.rowan.base.etcd.EtcdError;
-import dev.rowan.cli.inspect.ServedHistory;
+import dev.rowan.features.history.inspect.ServedHistory;
 import dev.rowan.net.client.LiveSource;
 import io.grpc.Status;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import static dev.rowan.support.Units.count;
 import static dev.rowan.support.Units.size;
 
 import com.google.common.base.Strings;
-import dev.rowan.cli.inspect.VisibleText;
+import dev.rowan.features.history.inspect.VisibleText;
 import dev.rowan.proto.rowanpb.BackupState;
 import dev.rowan.proto.rowanpb.CertificateStatus;
 import dev.rowan.proto.rowanpb.FollowState;

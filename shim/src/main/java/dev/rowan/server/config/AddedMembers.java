@@ -1,6 +1,6 @@
 package dev.rowan.server.config;
 
-import dev.rowan.quorum.PeerUrl;
+import dev.rowan.features.quorum.PeerUrl;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

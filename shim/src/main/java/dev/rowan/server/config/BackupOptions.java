@@ -1,11 +1,11 @@
 package dev.rowan.server.config;
 
-import dev.rowan.backup.archive.ArchiveConfig;
-import dev.rowan.backup.archive.ArchiveKeys;
-import dev.rowan.backup.bucket.BucketConfig;
-import dev.rowan.backup.continuous.BackupConfig;
 import dev.rowan.dialects.TextFile;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.features.backup.archive.ArchiveConfig;
+import dev.rowan.features.backup.archive.ArchiveKeys;
+import dev.rowan.features.backup.bucket.BucketConfig;
+import dev.rowan.features.backup.continuous.BackupConfig;
 import dev.rowan.pem.PemFiles;
 import java.io.IOException;
 import java.net.URI;

@@ -1,7 +1,7 @@
 package dev.rowan.server.config;
 
 import dev.rowan.base.etcd.StartException;
-import dev.rowan.quorum.QuorumConfig;
+import dev.rowan.features.quorum.QuorumConfig;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

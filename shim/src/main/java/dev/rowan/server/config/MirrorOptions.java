@@ -1,6 +1,6 @@
 package dev.rowan.server.config;
 
-import dev.rowan.mirror.source.MirrorConfig;
+import dev.rowan.features.mirror.source.MirrorConfig;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;

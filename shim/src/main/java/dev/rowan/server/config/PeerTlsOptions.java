@@ -1,8 +1,8 @@
 package dev.rowan.server.config;
 
+import dev.rowan.features.quorum.PeerUrl;
 import dev.rowan.net.tls.PeerTlsConfig;
 import dev.rowan.net.tls.TlsConfig;
-import dev.rowan.quorum.PeerUrl;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;

@@ -1,17 +1,17 @@
 package dev.rowan.server.config;
 
-import dev.rowan.backup.snapshot.EtcdDataDirectory;
-import dev.rowan.backup.snapshot.RestoredEtcd;
 import dev.rowan.base.etcd.HostPort;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.features.backup.snapshot.EtcdDataDirectory;
+import dev.rowan.features.backup.snapshot.RestoredEtcd;
+import dev.rowan.features.quorum.MemberDirectory;
+import dev.rowan.features.quorum.PeerUrl;
+import dev.rowan.features.quorum.QuorumConfig;
+import dev.rowan.features.quorum.QuorumConfig.Member;
+import dev.rowan.features.quorum.QuorumConfig.Start;
+import dev.rowan.features.quorum.SeededMember;
+import dev.rowan.features.quorum.members.MemberIds;
 import dev.rowan.net.grpc.Limits;
-import dev.rowan.quorum.MemberDirectory;
-import dev.rowan.quorum.PeerUrl;
-import dev.rowan.quorum.QuorumConfig;
-import dev.rowan.quorum.QuorumConfig.Member;
-import dev.rowan.quorum.QuorumConfig.Start;
-import dev.rowan.quorum.SeededMember;
-import dev.rowan.quorum.members.MemberIds;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.server.config.ServerConfig.Addresses;
 import dev.rowan.server.config.ServerConfig.Timing;

@@ -1,14 +1,14 @@
 package dev.rowan.server.config;
 
 import dev.rowan.api.access.JwtKey;
-import dev.rowan.backup.continuous.BackupConfig;
 import dev.rowan.base.etcd.HostPort;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.mirror.source.MirrorConfig;
+import dev.rowan.features.backup.continuous.BackupConfig;
+import dev.rowan.features.mirror.source.MirrorConfig;
+import dev.rowan.features.quorum.QuorumConfig;
 import dev.rowan.net.grpc.Keepalive;
 import dev.rowan.net.grpc.Limits;
 import dev.rowan.net.tls.TlsConfig;
-import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.store.StoreConfig;
 import dev.rowan.telemetry.logging.LogConfig;
 import dev.rowan.telemetry.tracing.TracingConfig;

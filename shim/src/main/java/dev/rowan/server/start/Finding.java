@@ -1,11 +1,11 @@
 package dev.rowan.server.start;
 
-import dev.rowan.backup.snapshot.RestoredEtcd;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.KineSummary;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.StoreSummary;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.features.backup.snapshot.RestoredEtcd;
 import dev.rowan.store.model.Origin;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

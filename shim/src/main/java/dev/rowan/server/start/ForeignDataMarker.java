@@ -1,7 +1,7 @@
 package dev.rowan.server.start;
 
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.quorum.QuorumConfig;
+import dev.rowan.features.quorum.QuorumConfig;
 import dev.rowan.server.start.Finding.Foreign;
 import dev.rowan.server.start.Finding.KineData;
 import dev.rowan.server.start.Finding.RowanStore;

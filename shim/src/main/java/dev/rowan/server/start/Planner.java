@@ -1,10 +1,10 @@
 package dev.rowan.server.start;
 
-import dev.rowan.backup.snapshot.RestoredEtcd;
-import dev.rowan.backup.transfer.KineImport;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.dialects.sqlite.KineFile;
+import dev.rowan.features.backup.snapshot.RestoredEtcd;
+import dev.rowan.features.backup.transfer.KineImport;
 import dev.rowan.server.start.Finding.EtcdData;
 import dev.rowan.server.start.Finding.Foreign;
 import dev.rowan.server.start.Finding.KineData;

@@ -1,6 +1,6 @@
 package dev.rowan.server.start;
 
-import dev.rowan.quorum.QuorumConfig;
+import dev.rowan.features.quorum.QuorumConfig;
 import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.ServerConfig;
 import org.jspecify.annotations.Nullable;

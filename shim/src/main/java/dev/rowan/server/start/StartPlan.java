@@ -1,8 +1,8 @@
 package dev.rowan.server.start;
 
-import dev.rowan.backup.snapshot.RestoredEtcd;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.features.backup.snapshot.RestoredEtcd;
 import dev.rowan.server.start.Finding.Foreign;
 import dev.rowan.server.start.Finding.RowanStore;
 import java.util.List;

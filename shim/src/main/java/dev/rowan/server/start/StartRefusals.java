@@ -2,16 +2,16 @@ package dev.rowan.server.start;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.rowan.backup.continuous.BackupConfig;
-import dev.rowan.backup.snapshot.EtcdDataDirectory;
-import dev.rowan.backup.snapshot.RestoredEtcd;
 import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.dialects.sqlite.KineFile;
-import dev.rowan.quorum.QuorumConfig;
-import dev.rowan.quorum.RefusalRecord;
-import dev.rowan.quorum.members.MemberIds;
+import dev.rowan.features.backup.continuous.BackupConfig;
+import dev.rowan.features.backup.snapshot.EtcdDataDirectory;
+import dev.rowan.features.backup.snapshot.RestoredEtcd;
+import dev.rowan.features.quorum.QuorumConfig;
+import dev.rowan.features.quorum.RefusalRecord;
+import dev.rowan.features.quorum.members.MemberIds;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.server.start.Finding.EtcdData;
 import dev.rowan.server.start.Finding.Foreign;

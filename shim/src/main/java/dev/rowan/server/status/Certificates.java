@@ -1,9 +1,9 @@
 package dev.rowan.server.status;
 
-import dev.rowan.backup.bucket.BucketConfig;
-import dev.rowan.backup.continuous.BackupConfig;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.mirror.source.MirrorConfig;
+import dev.rowan.features.backup.bucket.BucketConfig;
+import dev.rowan.features.backup.continuous.BackupConfig;
+import dev.rowan.features.mirror.source.MirrorConfig;
 import dev.rowan.net.tls.PeerTlsConfig;
 import dev.rowan.net.tls.TlsConfig;
 import dev.rowan.pem.PemFiles;

@@ -9,7 +9,6 @@ import dev.rowan.proto.etcdserverpb.Compare;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
-import dev.rowan.store.StoreConfig;
 import dev.rowan.store.auth.AuthState;
 import dev.rowan.store.auth.AuthStore;
 import dev.rowan.store.auth.SimpleTokens;
@@ -29,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Authenticator {
   private final AuthStore store;
-  private final StoreConfig.@Nullable SignedTokens jwt;
+  private final @Nullable SignedTokens jwt;
   private final Sequencer sequencer;
 
   /**
@@ -38,8 +37,7 @@ public final class Authenticator {
    * @param jwt the JWT settings, or null if simple tokens are used
    * @param sequencer used to record the use of simple tokens, so that other instances see it
    */
-  public Authenticator(
-      AuthStore store, StoreConfig.@Nullable SignedTokens jwt, Sequencer sequencer) {
+  public Authenticator(AuthStore store, @Nullable SignedTokens jwt, Sequencer sequencer) {
     this.store = store;
     this.jwt = jwt;
     this.sequencer = sequencer;
@@ -132,7 +130,7 @@ public final class Authenticator {
     return name == null ? "" : name;
   }
 
-  public private Caller caller(Credentials credentials, AuthState state) {
+  private Caller caller(Credentials credentials, AuthState state) {
     if (credentials.ofServer()) {
       return Caller.INTERNAL;
     }

@@ -133,7 +133,7 @@ public record RequestChecks(int txnOpsMax, int requestBytesMax, long leaseTtlSec
     return serializable(txn.getSuccessList()) && serializable(txn.getFailureList());
   }
 
-  public private static boolean serializable(List<RequestOp> ops) {
+  private static boolean serializable(List<RequestOp> ops) {
     return ops.stream().allMatch(op -> op.getRequestRange().getSerializable());
   }
 }

@@ -23,7 +23,8 @@ final class LogLines {
    * dev.rowan} and the top-level package.
    */
   private static final Pattern OWN_PACKAGE =
-      Pattern.compile("dev\\.rowan\\.((cli|server|api|backup|store|telemetry|net|base)\\.)?");
+      Pattern.compile(
+          "dev\\.rowan\\.(features\\.)?((cli|server|api|backup|store|telemetry|net|base)\\.)?");
 
   private static final DateTimeFormatter JSON_TIME =
       DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSSX", Locale.ROOT)

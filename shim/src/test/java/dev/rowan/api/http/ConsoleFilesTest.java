@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 
 /** Checks the console's source files. */
 class ConsoleFilesTest {
-  private static final Path DIRECTORY = Path.of("src/main/resources/dev/rowan/api/http/console");
+  private static final Path DIRECTORY =
+      Path.of("src/main/resources/dev/rowan/features/history/console");
   private static final int LINES_MAX = 400;
 
   /** Matches a reference from one console file to another file that it loads. */

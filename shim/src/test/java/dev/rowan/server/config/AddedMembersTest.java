@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
-import dev.rowan.quorum.QuorumConfig;
+import dev.rowan.features.quorum.QuorumConfig;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

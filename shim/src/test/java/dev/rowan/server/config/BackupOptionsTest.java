@@ -3,8 +3,8 @@ package dev.rowan.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rowan.backup.bucket.BucketConfig;
-import dev.rowan.backup.continuous.BackupConfig;
+import dev.rowan.features.backup.bucket.BucketConfig;
+import dev.rowan.features.backup.continuous.BackupConfig;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;

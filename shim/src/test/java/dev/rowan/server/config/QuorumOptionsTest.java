@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
-import dev.rowan.quorum.PeerUrl;
-import dev.rowan.quorum.QuorumConfig;
-import dev.rowan.quorum.QuorumConfig.Member;
-import dev.rowan.quorum.QuorumConfig.Start;
-import dev.rowan.quorum.members.MemberIds;
+import dev.rowan.features.quorum.PeerUrl;
+import dev.rowan.features.quorum.QuorumConfig;
+import dev.rowan.features.quorum.QuorumConfig.Member;
+import dev.rowan.features.quorum.QuorumConfig.Start;
+import dev.rowan.features.quorum.members.MemberIds;
 import dev.rowan.raft.RaftConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;

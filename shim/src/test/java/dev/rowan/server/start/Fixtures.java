@@ -1,11 +1,11 @@
 package dev.rowan.server.start;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.snapshot.Export;
 import dev.rowan.base.command.Progress;
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.features.backup.snapshot.Export;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RangeResponse;

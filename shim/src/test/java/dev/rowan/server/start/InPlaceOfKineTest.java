@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
-import dev.rowan.backup.transfer.KineImport;
 import dev.rowan.base.command.Progress;
 import dev.rowan.dialects.KineSummary;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.features.backup.transfer.KineImport;
 import dev.rowan.proto.etcdserverpb.AlarmRequest;
 import dev.rowan.proto.etcdserverpb.AlarmType;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;

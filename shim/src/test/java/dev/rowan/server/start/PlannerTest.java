@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.snapshot.RestoredEtcd;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.StoreSummary;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.features.backup.snapshot.RestoredEtcd;
 import dev.rowan.server.start.Finding.EtcdData;
 import dev.rowan.server.start.Finding.Foreign;
 import dev.rowan.server.start.Finding.KineData;

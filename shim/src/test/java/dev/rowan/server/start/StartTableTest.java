@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.io.Resources;
-import dev.rowan.backup.snapshot.Restore;
-import dev.rowan.backup.snapshot.RestoreSource;
-import dev.rowan.backup.transfer.KineImport;
 import dev.rowan.base.command.Progress;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.cli.Main;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.embed.EmbeddedRowan;
+import dev.rowan.features.backup.snapshot.Restore;
+import dev.rowan.features.backup.snapshot.RestoreSource;
+import dev.rowan.features.backup.transfer.KineImport;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.Suite;
 import dev.rowan.server.config.UsageException;

@@ -1,5 +1,0 @@
-/** The format of a backup archive, and the code that restores a store from it. */
-@NullMarked
-package dev.rowan.backup.archive;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The storage for an archive, which is either S3 or a directory. */
-@NullMarked
-package dev.rowan.backup.bucket;
-
-import org.jspecify.annotations.NullMarked;

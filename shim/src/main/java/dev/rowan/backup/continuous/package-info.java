@@ -1,5 +1,0 @@
-/** Archives a running store, and verifies that the archive can be restored. */
-@NullMarked
-package dev.rowan.backup.continuous;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Copies the source into the mirror, and keeps the mirror up to date. */
-@NullMarked
-package dev.rowan.mirror.copy;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * Mirrors a running etcd cluster or Rowan server with identical revisions, and takes over from it.
- * {@link dev.rowan.mirror.Mirror} wires the components together.
- */
-@NullMarked
-package dev.rowan.mirror;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The client for a mirror's source: member selection, the watch, and lease renewals. */
-@NullMarked
-package dev.rowan.mirror.source;
-
-import org.jspecify.annotations.NullMarked;

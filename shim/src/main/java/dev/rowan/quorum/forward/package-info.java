@@ -1,5 +1,0 @@
-/** Forwards commands to the leader, and returns its responses. */
-@NullMarked
-package dev.rowan.quorum.forward;
-
-import org.jspecify.annotations.NullMarked;
