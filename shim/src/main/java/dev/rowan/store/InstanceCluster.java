@@ -12,6 +12,7 @@ import dev.rowan.store.failover.Failover;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.Threads;
 import dev.rowan.store.log.LogHealth;
+import dev.rowan.store.model.HeartbeatRequest;
 import dev.rowan.store.model.Leadership;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.CommandQueue;
@@ -73,19 +74,9 @@ public final class InstanceCluster implements Cluster {
     return instances().liveInstances();
   }
 
-  /** A request for a heartbeat. */
-  public interface Heartbeat {
-    /**
-     * Sends a heartbeat, unless one has been sent since the request. Blocks on the database.
-     *
-     * @return the instances that were alive at some point after the request
-     */
-    List<InstanceRow> send() throws LogException;
-  }
-
   /** Requests a heartbeat without blocking. */
-  public Heartbeat nextHeartbeat() {
-    return instances().nextHeartbeat()::send;
+  public HeartbeatRequest nextHeartbeat() {
+    return instances().nextHeartbeat();
   }
 
   @Override

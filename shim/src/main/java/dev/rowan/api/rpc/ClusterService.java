@@ -19,6 +19,7 @@ import dev.rowan.proto.etcdserverpb.MemberUpdateResponse;
 import dev.rowan.store.InstanceCluster;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Readers;
+import dev.rowan.store.model.HeartbeatRequest;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.SortedMap;
@@ -56,7 +57,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   @Override
   public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> reply) {
     if (request.getLinearizable() && store.isShared()) {
-      InstanceCluster.Heartbeat heartbeat = instances.nextHeartbeat();
+      HeartbeatRequest heartbeat = instances.nextHeartbeat();
       readers.run(timed -> list(heartbeat.send(), timed), reply);
     } else {
       list(instances.liveInstances(), reply);

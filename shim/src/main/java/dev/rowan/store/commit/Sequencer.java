@@ -36,8 +36,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Implements group commit: dequeues all pending commands, applies them in order to one batch,
@@ -57,8 +55,6 @@ import org.slf4j.LoggerFactory;
  * </pre>
  */
 public final class Sequencer implements CommandQueue, AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(Sequencer.class);
-
   /** How long the sequencer must be idle before the log may run its maintenance. */
   private static final Duration IDLE_AFTER = Duration.ofMillis(100);
 

@@ -5,6 +5,7 @@ import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.SharedLog;
 import dev.rowan.store.log.LogHealth;
+import dev.rowan.store.model.HeartbeatRequest;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
@@ -69,12 +70,6 @@ public final class Instances {
   @GuardedBy("this")
   private boolean left;
 
-  /** A request for a heartbeat. */
-  public interface Heartbeat {
-    /** Sends a heartbeat, unless one has been sent since the request. Blocks on the database. */
-    List<InstanceRow> send() throws LogException;
-  }
-
   private Instances(
       @Nullable SharedLog revisionLog,
       long memberId,
@@ -113,7 +108,7 @@ public final class Instances {
    * Requests a heartbeat, which marks this instance as alive in the database and fetches the list
    * of live instances. Requests that are made before a heartbeat starts all share its outcome.
    */
-  public Heartbeat nextHeartbeat() {
+  public HeartbeatRequest nextHeartbeat() {
     long before = lastStartedHeartbeat;
     return () -> announceAfter(before);
   }

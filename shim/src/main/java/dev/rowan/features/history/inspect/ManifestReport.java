@@ -6,10 +6,8 @@ import dev.rowan.proto.rowanpb.ManifestEntry;
 import dev.rowan.proto.rowanpb.ManifestEntry.Fate;
 import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
@@ -18,7 +16,6 @@ import java.util.function.Consumer;
  * that are restored with changes, each with the reason. Not thread-safe.
  */
 final class ManifestReport {
-  private static final String COMMENT = "# ";
   private static final int LINE_CHARS = 100;
 
   private static final List<Fate> LISTED =
@@ -30,12 +27,6 @@ final class ManifestReport {
   private final Map<Fate, Integer> counts = new EnumMap<>(Fate.class);
   private final Map<String, Integer> generatedKinds = new TreeMap<>();
 
-  /**
-   * The comments in the YAML. Older servers send no report entries, so the comments are then the
-   * only record of omitted objects.
-   */
-  private final Set<String> comments = new LinkedHashSet<>();
-
   private boolean hasText;
 
   /** Whether a whole prefix was omitted, in which case the number of lost objects is unknown. */
@@ -44,12 +35,6 @@ final class ManifestReport {
   void add(HistoryManifestsResponse part) {
     hasText |= !part.getYaml().isEmpty();
     part.getEntriesList().forEach(this::add);
-    if (counts.isEmpty()) {
-      part.getYaml()
-          .lines()
-          .filter(line -> line.startsWith(COMMENT))
-          .forEach(line -> comments.add(line.substring(COMMENT.length())));
-    }
   }
 
   private void add(ManifestEntry entry) {
@@ -78,10 +63,6 @@ final class ManifestReport {
   }
 
   void print(Consumer<String> notes) {
-    if (counts.isEmpty()) {
-      comments.forEach(comment -> notes.accept(VisibleText.of(comment)));
-      return;
-    }
     for (Fate fate : LISTED) {
       groups
           .getOrDefault(fate, Map.of())
