@@ -81,7 +81,7 @@ public final class Frame {
    */
   static final String TOO_OLD =
       "one of the two members runs a version of Rowan that is too old for the other. Upgrade all "
-          + "members to 0.2 first, or stop them all and start the new version";
+          + "members to commit ff004070 first, or stop them all and start the new version";
 
   private static final int HEAD_BYTES = 1 + Long.BYTES;
 

@@ -180,8 +180,8 @@ public final class Instances {
       if (instance.id() >>> ID_RANDOM_BITS != ID_PREFIX) {
         throw new LogException.Corrupt(
             ("the instance \"%s\" runs a version of Rowan that is too old to share the database "
-                    + "with this one. Upgrade all instances to 0.2 first, or stop them all and "
-                    + "start this version")
+                    + "with this one. Upgrade all instances to commit ff004070 first, or "
+                    + "stop them all and start this version")
                 .formatted(instance.name()),
             null);
       }
