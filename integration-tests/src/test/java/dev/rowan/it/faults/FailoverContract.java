@@ -279,7 +279,7 @@ abstract class FailoverContract {
       ServerProcess again = Rowan.launch(database.endpoint(), state);
 
       assertThat(again.awaitExit()).isEqualTo(1);
-      assertThat(again.log()).contains("disappeared while Rowan served it");
+      assertThat(again.log()).contains("shows that Rowan served it");
       try (Server empty = Rowan.over(database.endpoint(), state, "--begin-empty")) {
         assertThat(put(empty, "new")).isGreaterThan(last + 1_000_000);
       }
@@ -302,7 +302,7 @@ abstract class FailoverContract {
           Rowan.launch(database.endpoint(database.primary()), "--state-dir=" + server.directory());
 
       assertThat(again.awaitExit()).isEqualTo(1);
-      assertThat(again.log()).contains("disappeared while Rowan served it");
+      assertThat(again.log()).contains("shows that Rowan served it");
     }
   }
 
@@ -320,7 +320,7 @@ abstract class FailoverContract {
       database.primary().startAgain();
 
       assertThat(again.awaitExit()).isEqualTo(1);
-      assertThat(again.log()).contains("disappeared while Rowan served it");
+      assertThat(again.log()).contains("shows that Rowan served it");
     }
   }
 

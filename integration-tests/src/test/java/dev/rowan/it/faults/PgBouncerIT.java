@@ -35,7 +35,7 @@ final class PgBouncerIT {
   /**
    * Part of the warning that Rowan logs if the database server doesn't sync its commits to disk.
    */
-  private static final String NO_SYNC_WARNING = "may lose acknowledged writes if it crashes";
+  private static final String NO_SYNC_WARNING = "may lose acknowledged writes in a crash";
 
   /**
    * The maximum delay of a watch event: the longest polling interval (one second), plus some slack

@@ -185,7 +185,8 @@ final class PostgresFailoverIT extends FailoverContract {
 
   @Test
   void otherRolesThatCanReadTheTablesAreLogged() throws Exception {
-    execute("CREATE ROLE anon", "ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO anon");
+    Rowan.over(database.endpoint()).close();
+    execute("CREATE ROLE anon", "GRANT SELECT ON log TO anon");
 
     try (Server server = Rowan.over(database.endpoint())) {
       assertThat(server.process().log()).containsPattern("other roles can read.*anon");
