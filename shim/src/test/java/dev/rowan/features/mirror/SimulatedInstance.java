@@ -1,8 +1,10 @@
 package dev.rowan.features.mirror;
 
 import com.google.common.base.Throwables;
+import dev.rowan.base.memory.Account;
 import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.base.memory.PoolSize;
+import dev.rowan.base.memory.Pools;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.DatabaseLog;
@@ -29,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  * appends, calls or responses reach the rest of the simulation.
  */
 final class SimulatedInstance implements AutoCloseable {
-  /** A heap that is too small for the events of the operator's largest deletion. */
   private static final PoolSize MEMORY = new PoolSize(32 << 20, 8 << 20, 64 << 10);
 
   final Faults faults = new Faults();
@@ -47,7 +48,9 @@ final class SimulatedInstance implements AutoCloseable {
       throws LogException, IOException {
     this.simulation = simulation;
     link = new FaultyLink(faults, this::crash, this::stall, simulation);
-    Host host = Host.of(new MemoryPool(MEMORY), this::failed).withClock(simulation.clock);
+    // Batches get only their minimum, which is too small for the operator's largest deletion.
+    MemoryPool memory = Pools.leaving(new MemoryPool(MEMORY), Account.CONNECTIONS, 0);
+    Host host = Host.of(memory, this::failed).withClock(simulation.clock);
     DatabaseLog log =
         simulation.shared ? InterceptedLog.shared(this::call) : InterceptedLog.of(this::call);
     Store store = InProcessServer.load(log, host);

@@ -59,7 +59,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedOperator {
   private static final int BULK_KEYS = 300;
-  private static final int OVERSIZED_KEYS = 1_200;
+  private static final int OVERSIZED_KEYS = 4_800;
   private static final int LEASES = 200;
   private static final long LOCK_TTL_SECONDS = 2;
 
