@@ -272,20 +272,15 @@ final class SmallMachineIT {
   }
 
   @Test
-  void quorumMemberRejectsListThatWouldExhaustItsHeap() {
+  void quorumMemberRefusesToStart() {
     String peer = "http://127.0.0.1:" + Ports.free();
-    try (Server server =
+
+    assertThatThrownBy(() ->
             start(
                 "--initial-cluster=default=" + peer,
                 "--listen-peer-urls=" + peer,
-                "--initial-advertise-peer-urls=" + peer);
-        Client client = server.client()) {
-      IntStream.range(0, 200).forEach(batch -> client.kv().txn(hundredPuts(batch, VALUE)));
-
-      assertThatThrownBy(() -> client.kv().range(LIST)).hasMessageContaining("larger than max");
-      assertThat(client.kv().range(LIST.toBuilder().setLimit(5_000).build()).getKvsCount())
-          .isEqualTo(5_000);
-    }
+                "--initial-advertise-peer-urls=" + peer))
+        .hasMessageContaining("a quorum member needs more memory");
   }
 
   @Test
