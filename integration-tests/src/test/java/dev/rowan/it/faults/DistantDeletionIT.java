@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
 import dev.rowan.harness.TcpProxy;
@@ -12,6 +13,7 @@ import dev.rowan.it.Client;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.ManyKeys;
+import dev.rowan.it.Members;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
@@ -40,13 +42,21 @@ final class DistantDeletionIT {
   /** The deletion's events have about 5 MB, which takes 100 s at this rate. */
   private static final int BYTES_PER_SECOND = 50_000;
 
-  private final Server source = Etcd.start(ManyKeys.FLAG);
-  private final Client direct = source.client();
+  private final int sourcePort = Ports.free();
   private final Route route = Route.withRoundTrip(Duration.ofMillis(40));
-  private final TcpProxy link = TcpProxy.to(source.port(), route);
+  private final TcpProxy link = TcpProxy.to(sourcePort, route);
+  private final Server source = startSource();
+  private final Client direct = source.client();
   private final List<Server> mirrors = new ArrayList<>();
 
-  DistantDeletionIT() throws IOException {}
+  /** The source advertises the link, because a mirror may move to any URL that it learns. */
+  private Server startSource() {
+    int peerPort = Ports.free();
+    String peer = Members.url(peerPort);
+    String advertised = "--advertise-client-urls=" + Members.url(link.port());
+    return Etcd.member("a", sourcePort, peerPort, "a=" + peer, peer, ManyKeys.FLAG, advertised)
+        .awaitReady();
+  }
 
   @AfterEach
   void stop() throws IOException {
