@@ -9,6 +9,6 @@ runs:
         java-version: "25"
     - uses: actions/setup-go@v6
       with:
-        go-version: "1.26"
+        go-version: "1.27"
         cache-dependency-path: "**/go.sum"
     - uses: mamba-org/setup-micromamba@v2

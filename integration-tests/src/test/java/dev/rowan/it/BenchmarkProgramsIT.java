@@ -27,6 +27,7 @@ final class BenchmarkProgramsIT {
             .directory(Path.of("go").toFile())
             .redirectErrorStream(true);
     command.environment().put("CGO_ENABLED", "0");
+    command.environment().put("GOTOOLCHAIN", "auto");
     Process process = command.start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
 

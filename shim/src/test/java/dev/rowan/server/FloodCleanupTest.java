@@ -3,6 +3,7 @@ package dev.rowan.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rowan.features.history.kubernetes.Frames;
 import dev.rowan.harness.Seed;
 import dev.rowan.harness.Suite;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
@@ -14,10 +15,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Some updates are still allowed under a key prefix that is over its quota. Tests that these
@@ -37,6 +41,7 @@ final class FloodCleanupTest {
   @TempDir Path directory;
 
   private LocalServer server;
+  private boolean compresses;
   private KVGrpc.KVBlockingStub kv;
 
   private void start(long quotaBytes, String limits) throws Exception {
@@ -104,8 +109,10 @@ final class FloodCleanupTest {
   }
 
   /** kube-apiserver sets a pod's deletion timestamp before it deletes the pod. */
-  @Test
-  void objectsWithoutFinalizersCanBeDeletedWithLittleRoomLeft() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void objectsWithoutFinalizersCanBeDeletedWithLittleRoomLeft(boolean compressed) throws Exception {
+    compresses = compressed;
     start(QUOTA_BYTES, NO_LIMIT);
     List<String> keys = flood(object("", 5_000), FILLED);
     long usedBytes = server.store().bytesInUse();
@@ -142,8 +149,13 @@ final class FloodCleanupTest {
   }
 
   private static String object(String metadata, int padding) {
+    String text =
+        new Random(0)
+            .ints(padding, 'a', 'z')
+            .mapToObj(Character::toString)
+            .collect(Collectors.joining());
     return "{\"apiVersion\":\"v1\",\"kind\":\"Report\",\"metadata\":{%s\"name\":\"r\"},\"spec\":\"%s\"}"
-        .formatted(metadata, "x".repeat(padding));
+        .formatted(metadata, text);
   }
 
   private static String encrypted(int bytes) {
@@ -151,6 +163,7 @@ final class FloodCleanupTest {
   }
 
   private void put(String key, String value) {
-    var _ = kv.put(SmallStore.request(key, value).build());
+    var put = SmallStore.request(key, value);
+    var _ = kv.put((compresses ? put.setValue(Frames.deflated(put.getValue())) : put).build());
   }
 }

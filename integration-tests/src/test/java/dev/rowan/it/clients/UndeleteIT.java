@@ -8,6 +8,7 @@ import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import com.google.protobuf.ByteString;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +32,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Restores a deleted namespace with the commands in docs/history.md, in a cluster that runs real
@@ -60,15 +62,26 @@ final class UndeleteIT {
   @TempDir Path directory;
 
   @ParameterizedTest
-  @ValueSource(strings = {"SQLite", "PostgreSQL"})
-  void undeleteRestoresEveryFieldOrReportsTheDifference(String database) throws Exception {
+  @CsvSource({"SQLite, false", "PostgreSQL, true"})
+  void undeleteRestoresEveryFieldOrReportsTheDifference(String database, boolean compressed)
+      throws Exception {
+    List<String> flags =
+        new ArrayList<>(List.of("--encryption-provider-config=" + FILES + "encryption.yaml"));
+    if (compressed) {
+      flags.add("--storage-compression-config=" + FILES + "compression.yaml");
+      flags.add("--min-compatibility-version=1.38");
+    }
     String endpoint =
         database.equals("SQLite") ? Rowan.newFile() : PostgresServer.shared().newDatabase();
     try (Server store = Rowan.over(endpoint, "--history-retention=24h");
-        Cluster cluster =
-            new Cluster(store, "--encryption-provider-config=" + FILES + "encryption.yaml")) {
+        Cluster cluster = new Cluster(store, flags.toArray(String[]::new))) {
       cluster.start();
       install(cluster);
+      try (Client client = store.client()) {
+        var deployment = Requests.get("/registry/deployments/shop/front").build();
+        ByteString value = client.kv().range(deployment).getKvs(0).getValue();
+        assertThat(value.byteAt(0) == 0).as("compressed").isEqualTo(compressed);
+      }
       Map<String, JsonObject> before = cluster.objects("shop");
       cluster.run("kubectl delete namespace shop --timeout=180s");
       compact(store);
@@ -225,14 +238,12 @@ final class UndeleteIT {
           assertThat(cluster.run("kubectl get -n shop secret sealed -o yaml"))
               .contains("kind: Plane");
         });
-    // The LimitRange rejects every update of the PersistentVolumeClaim, as it did before the
-    // namespace was deleted.
     String replace = commands(first.err()).getLast();
     await()
         .atMost(SETTLED_MAX)
         .untilAsserted(() ->
             assertThat(cluster.attempt(replace).err())
-                .contains("objects in the manifests: 1 ", "maximum storage usage"));
+                .contains("is missing its owners or field managers"));
     cluster.run(commands(first.err()).getFirst());
     assertThat(cluster.attempt(apply).err())
         .contains("objects in the manifests: 0")

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A Kubernetes object as kube-apiserver stores it: in protobuf, in JSON (custom resources), in
- * YAML, or encrypted. An instance keeps the raw value, and decodes it within the limits of a {@link
- * DecodeBudget} each time that it is needed. Immutable.
+ * YAML, compressed or encrypted. An instance keeps the uncompressed value, and decodes it within
+ * the limits of a {@link DecodeBudget} each time that it is needed. Immutable.
  */
 public final class KubernetesObject {
   /** The prefix of a runtime.Unknown message, which wraps the object's own message. */
@@ -71,7 +71,8 @@ public final class KubernetesObject {
   }
 
   /** Returns the object in a stored value, or null if the value is not recognized as an object. */
-  public static @Nullable KubernetesObject of(ByteString key, ByteString value) {
+  public static @Nullable KubernetesObject of(ByteString key, ByteString stored) {
+    ByteString value = CompressedValues.unpack(stored);
     if (value.startsWith(ENCRYPTED)) {
       return new KubernetesObject("", "", Metadata.NONE, Format.ENCRYPTED, value, key);
     }

@@ -51,7 +51,8 @@ public final class UndecodableValues {
    * Returns whether a value that isn't a {@link KubernetesObject} may be a Secret, and must
    * therefore be hidden.
    */
-  public static boolean mayBeSecret(ByteString key, ByteString value) {
+  public static boolean mayBeSecret(ByteString key, ByteString stored) {
+    ByteString value = CompressedValues.unpack(stored);
     if (key.startsWith(SECRETS)) {
       return !value.isEmpty();
     }
@@ -85,6 +86,7 @@ public final class UndecodableValues {
   public static boolean mayBeObject(ByteString value) {
     return value.startsWith(KubernetesObject.PROTOBUF)
         || value.startsWith(CBOR)
+        || value.startsWith(CompressedValues.MAGIC)
         || containsApiVersion(value);
   }
 

@@ -1,6 +1,5 @@
 package dev.rowan.store.quota;
 
-import com.google.protobuf.ByteString;
 import dev.rowan.base.kubernetes.KubernetesObject;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.etcdserverpb.PutRequest;
@@ -118,20 +117,19 @@ enum Exemption {
     if (!object.isTerminating()) {
       return NONE;
     }
+    KubernetesObject former = KubernetesObject.of(batch.value(before));
+    boolean wasTerminating = former != null && former.isTerminating();
     if (object.hasFinalizers()) {
-      return fewRevisions || !isTerminating(batch.value(before)) ? TERMINATES : NONE;
+      return fewRevisions || !wasTerminating ? TERMINATES : NONE;
     }
-    if (!isTerminating(batch.value(before))) {
-      return growth <= TIMESTAMP_BYTES_MAX ? DELETES : TERMINATES;
+    // A compressed value's size varies with any change, so the objects themselves are compared.
+    long objectGrowth = former == null ? growth : object.bytes() - former.bytes();
+    if (!wasTerminating) {
+      return objectGrowth <= TIMESTAMP_BYTES_MAX ? DELETES : TERMINATES;
     }
     if (!fewRevisions) {
       return NONE;
     }
-    return growth == 0 ? DELETES : TERMINATES;
-  }
-
-  private static boolean isTerminating(ByteString value) {
-    KubernetesObject object = KubernetesObject.of(value);
-    return object != null && object.isTerminating();
+    return objectGrowth <= 0 ? DELETES : TERMINATES;
   }
 }

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.features.history.kubernetes.Frames;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.proto.rowanpb.HistoryRow;
 import dev.rowan.proto.rowanpb.ValueForm;
@@ -62,6 +63,9 @@ class ValueTextTest {
         argumentSet("YAML that is damaged", utf8(YAML.replace("data:\n  a", "data: [\n  a"))),
         argumentSet("YAML after another document", utf8("apiVersion: v1\nkind: Pod\n---\n" + YAML)),
         argumentSet("protobuf", stored),
+        argumentSet("compressed protobuf", Frames.deflated(stored)),
+        argumentSet("protobuf in a frame", Frames.stored(stored)),
+        argumentSet("compressed YAML that is damaged", Frames.deflated(utf8(YAML + "\n[{"))),
         argumentSet("protobuf that is cut", stored.concat(utf8("\32\177"))),
         argumentSet("protobuf around JSON", protobuf("v1", "Pod", json(DATA))),
         argumentSet(
@@ -81,6 +85,7 @@ class ValueTextTest {
   @Test
   void damagedSecretIsRecognizedByItsKey() {
     assertHidden("/registry/secrets/shop/s", utf8(PLAIN));
+    assertHidden("/tenant/secrets/shop/s", Frames.deflated(utf8(YAML)).substring(0, 30));
     assertHidden("/tenant/secrets/shop/s", protobuf("v1", "Sacred", MESSAGE));
     assertHidden("/tenant/secrets/shop/s", utf8(YAML.substring(0, YAML.indexOf("kind"))));
   }

@@ -1,10 +1,12 @@
 package dev.rowan.features.history.kubernetes;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.kubernetes.KubernetesObject;
 import java.util.Base64;
+import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -228,5 +230,39 @@ class KubernetesObjectTest {
 
   private static KubernetesObject stored(ByteString value) {
     return Objects.requireNonNull(KubernetesObject.of(value));
+  }
+
+  private static ByteString report(int padding) {
+    return ByteString.copyFromUtf8(
+        "{\"apiVersion\":\"a/v1\",\"kind\":\"Report\",\"spec\":\"%s\"}"
+            .formatted("x".repeat(padding)));
+  }
+
+  @Test
+  void compressedValueIsDecodedUpToTheSizeLimit() {
+    ByteString largest = report((1536 << 10) - report(0).size());
+
+    for (ByteString value : List.of(Frames.stored(largest), Frames.deflated(largest))) {
+      assertThat(requireNonNull(KubernetesObject.of(value)).content()).isEqualTo(largest);
+    }
+    assertThat(KubernetesObject.of(Frames.deflated(largest.concat(ByteString.fromHex("20")))))
+        .isNull();
+  }
+
+  @Test
+  void damagedOrUnknownCompressedValueIsNoObject() {
+    ByteString object = report(1000);
+    ByteString whole = Frames.deflated(object);
+
+    assertThat(
+            List.of(
+                Frames.deflated(object, object.size() - 1),
+                Frames.deflated(object, object.size() + 1),
+                Frames.deflated(object, -1),
+                Frames.frame(2, whole.substring(9)),
+                whole.substring(0, whole.size() - 5),
+                whole.substring(0, 9),
+                whole.substring(0, 5)))
+        .allSatisfy(value -> assertThat(KubernetesObject.of(value)).isNull());
   }
 }
