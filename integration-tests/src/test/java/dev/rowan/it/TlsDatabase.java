@@ -29,7 +29,7 @@ public record TlsDatabase(
   public static TlsDatabase start(Product product, Path directory) {
     Authority authority = new Authority();
     Path root = authority.writeRoot(directory);
-    List<Path> pair = Authority.write(directory, "server", authority.server());
+    List<Path> pair = Authority.write(directory, "server", authority.serverNamed("shop_db"));
     X509Bundle user = authority.client("rowan");
     Path certificate = Authority.write(directory, "user", user).getFirst();
     Path key = Authority.writeSec1(directory, "user", user);

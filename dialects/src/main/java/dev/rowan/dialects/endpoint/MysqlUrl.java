@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Properties;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -28,12 +29,13 @@ final class MysqlUrl {
   static final String DEFAULT_DATABASE = "rowan";
 
   /**
-   * Matches {@code user:password@tcp(host:port)/database?options}. Nothing is percent-encoded in a
-   * DSN, so the credentials may contain a question mark.
+   * Matches {@code user:password@tcp(host:port)/database?options}, in which either the network or
+   * the address may be omitted. Nothing is percent-encoded in a DSN, so the credentials may contain
+   * a question mark.
    */
   private static final Pattern DSN =
       Pattern.compile(
-          "(?:(?<login>.*)@)?(?<net>tcp[46]?|unix|cloudsql)\\((?<address>[^)]*)\\)"
+          "(?:(?<login>.*)@)?(?<net>tcp[46]?|unix|cloudsql|(?=\\())(?:\\((?<address>[^)]*)\\))?"
               + "(?:/(?<rest>[^?]*))?(?:\\?(?<options>.*))?");
 
   /**
@@ -137,9 +139,13 @@ final class MysqlUrl {
     if (dsn.group("login") != null) {
       login(dsn.group("login"), false);
     }
-    hosts = dsn.group("address");
+    hosts = Objects.requireNonNullElse(dsn.group("address"), "");
     if (dsn.group("net").equals("unix")) {
       hosts = hosts.isEmpty() ? DEFAULT_SOCKET : Path.of(hosts).toAbsolutePath().toString();
+    } else if (PostgresLocation.IPV6.matcher(hosts).matches()) {
+      hosts = "[" + hosts + "]";
+    } else if (hosts.startsWith(":")) {
+      hosts = "localhost" + hosts;
     }
     database = dsn.group("rest") == null ? "" : dsn.group("rest");
   }

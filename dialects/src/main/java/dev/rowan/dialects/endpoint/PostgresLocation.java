@@ -21,7 +21,7 @@ record PostgresLocation(List<PostgresHost> hosts, List<String> addresses) {
   static final Pattern HOST = Pattern.compile("(\\[[^]]*]|[^:\\[]*)(:[0-9]{1,5})?");
 
   /** Matches an IPv6 address without brackets, as it appears in libpq's lists. */
-  private static final Pattern IPV6 = Pattern.compile("[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:.]*");
+  static final Pattern IPV6 = Pattern.compile("[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:.]*");
 
   /**
    * The default Unix socket directories: one for PostgreSQL packages and one for builds from

@@ -68,8 +68,9 @@ final class PostgresVariables {
 
   /** Adds arguments such as {@code -c statement_timeout=5s --lock-timeout=1s}. */
   void options(Setting setting) {
-    for (String argument :
-        ARGUMENT.matcher(setting.value()).results().map(MatchResult::group).toList()) {
+    // Most URL encoders write a plus sign for the space between two arguments.
+    String arguments = setting.value().replaceAll("(?<=-c)\\+|\\+(?=-[-c])", " ");
+    for (String argument : ARGUMENT.matcher(arguments).results().map(MatchResult::group).toList()) {
       Matcher parts = ASSIGNMENT.matcher(argument.replace("\\", ""));
       if (!parts.matches()
           || isSafe(parts.group(1), parts.group(2), parts.group(1) + " in " + setting)) {

@@ -4,6 +4,7 @@ import dev.rowan.dialects.server.Hosts;
 import dev.rowan.dialects.server.PasswordFile;
 import dev.rowan.dialects.server.ServerDataSource;
 import dev.rowan.dialects.server.SocketGroups;
+import dev.rowan.dialects.server.UnsupportedProduct;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -70,6 +71,7 @@ final class MysqlDataSource extends ServerDataSource {
   Hosts.Session connect(Hosts.Address address) throws SQLException {
     Connection connection = login(address);
     try {
+      UnsupportedProduct.check(connection.getMetaData().getDatabaseProductVersion());
       MysqlSettings settings = MysqlSettings.of(connection);
       settings.makeConsistent(connection);
       return new Hosts.Session(connection, settings.acceptsWrites());
@@ -129,7 +131,8 @@ final class MysqlDataSource extends ServerDataSource {
       all.put(MysqlSockets.TARGET, address.ip().getHostAddress());
     }
     String name = URLEncoder.encode(database, StandardCharsets.UTF_8).replace("+", "%20");
-    String url = "jdbc:mariadb://" + (socket ? "localhost" : host) + "/" + name;
+    String server = socket ? "localhost" : MysqlTls.hostForDriver(host, address.ip(), all);
+    String url = "jdbc:mariadb://" + server + "/" + name;
     try {
       Configuration config = Objects.requireNonNull(Configuration.parse(url, all));
       if (socket) {

@@ -1,6 +1,7 @@
 package dev.rowan.dialects.mysql;
 
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.server.UnsupportedProduct;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -40,6 +41,7 @@ record MysqlServer(String version, Map<String, String> variables) {
       MysqlSettings.read(statement, VARIABLES, variables);
       try (ResultSet result = statement.executeQuery("SELECT VERSION()")) {
         result.next();
+        UnsupportedProduct.check(result.getString(1));
         return new MysqlServer(result.getString(1), variables);
       }
     }

@@ -2,6 +2,7 @@ package dev.rowan.dialects.postgres;
 
 import dev.rowan.dialects.server.Hosts;
 import dev.rowan.dialects.server.ServerDataSource;
+import dev.rowan.dialects.server.UnsupportedProduct;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
+import org.postgresql.PGConnection;
 import org.postgresql.PGProperty;
 import org.postgresql.util.PSQLException;
 import org.slf4j.Logger;
@@ -81,8 +83,17 @@ final class PostgresDataSource extends ServerDataSource {
   }
 
   Hosts.Session connect(Hosts.Address address) throws SQLException {
+    // Any server will do for reading kine's table, which is all that a standby is used for.
+    boolean storesLog = !use.standby();
+    if (storesLog) {
+      UnsupportedProduct.check(address.host());
+    }
     Connection connection = login.connectTo(address);
     try (Statement statement = connection.createStatement()) {
+      if (storesLog) {
+        UnsupportedProduct.check(
+            connection.unwrap(PGConnection.class).getParameterStatuses().toString());
+      }
       boolean takesWrites = servers.acceptsWrites(connection);
       if (timeZone != null) {
         setTimeZone(connection, timeZone);

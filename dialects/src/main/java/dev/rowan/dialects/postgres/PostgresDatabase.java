@@ -9,6 +9,7 @@ import dev.rowan.dialects.postgres.PostgresDataSource.Purpose;
 import dev.rowan.dialects.server.Catalog;
 import dev.rowan.dialects.server.Hosts;
 import dev.rowan.dialects.server.ServerDatabase;
+import dev.rowan.dialects.server.UnsupportedProduct;
 import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -149,6 +150,13 @@ public final class PostgresDatabase extends ServerDatabase {
    * missing.
    */
   private static final Pattern SCHEMA = Pattern.compile("[A-Za-z_][A-Za-z0-9_]*");
+
+  /** The queries that reveal an {@link UnsupportedProduct}. */
+  private static final List<String> IDENTIFICATION =
+      List.of(
+          "SELECT version()",
+          "SELECT nspname FROM pg_namespace WHERE nspname = 'spanner_sys'",
+          "SELECT proname FROM pg_proc WHERE proname = 'dsql_major_version'");
 
   private final PostgresHosts servers;
   private final Hosts hosts;
@@ -317,8 +325,20 @@ public final class PostgresDatabase extends ServerDatabase {
 
   @Override
   protected void check(Connection connection) throws SQLException, LogException {
+    checkProduct(connection);
     checkVersion(connection.getMetaData().getDatabaseMajorVersion(), name());
     warnIfNotDurable(connection);
+  }
+
+  /** Asks the server what it is, because a pooler or a proxy may have hidden that at login. */
+  private static void checkProduct(Connection connection) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      for (String query : IDENTIFICATION) {
+        try (ResultSet result = statement.executeQuery(query)) {
+          UnsupportedProduct.check(result.next() ? result.getString(1) : "");
+        }
+      }
+    }
   }
 
   /**

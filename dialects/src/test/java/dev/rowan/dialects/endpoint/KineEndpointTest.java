@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -54,5 +55,38 @@ final class KineEndpointTest {
     assertThat(
             KineEndpoint.parse("sqlite://" + url.replace("DIR", directory.toString()), directory))
         .isEqualTo(new Endpoint.Sqlite(file));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "u:p@(h:3307)/db, u:p@tcp(h:3307)/db",
+    "(h)/db?tls=false, tcp(h)/db?tls=false",
+    "u:p%41@tcp/db, u:p%41@tcp(localhost)/db",
+    "u@unix/db, u@unix(/tmp/mysql.sock)/db",
+    "u@tcp(:3307)/db, u@tcp(localhost:3307)/db",
+    "u@tcp(::1)/db, u@tcp([::1])/db",
+    "u@tcp.example.com/db, u@tcp(tcp.example.com)/db"
+  })
+  void networkOrAddressMayBeOmittedAsInGosDriver(String spelling, String complete) {
+    assertThat(KineEndpoint.parse("mysql://" + spelling, Path.of(".")))
+        .isEqualTo(Endpoint.parse("mysql://" + complete, Path.of(".")));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "u:a+b@h/db?options=-c+work_mem%3D8MB+-c+jit%3Doff, u:a%2Bb@h/db?options=-c%20work_mem=8MB%20-c%20jit=off",
+    "u@h/db?password=a+b&application_name=my+app, u@h/db?password=a%2Bb&application_name=my%20app",
+    "u@h/db?timezone=Etc/GMT%2B5, u@h/db?timezone=Etc/GMT+5"
+  })
+  void plusSignInAnOptionIsASpaceExceptInAPassword(String spelling, String encoded) {
+    assertThat(KineEndpoint.parse("postgres://" + spelling, Path.of(".")))
+        .isEqualTo(Endpoint.parse("postgres://" + encoded, Path.of(".")));
+  }
+
+  @Test
+  void argumentsSeparatedByPlusSignsAlsoWorkWithoutKine() {
+    String url = "postgres://u@h/db?options=-c+work_mem%3D8MB+--jit%3Doff";
+
+    assertThat(Endpoint.parse(url, Path.of("."))).isEqualTo(KineEndpoint.parse(url, Path.of(".")));
   }
 }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.BulkLoad;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.Outages;
 import dev.rowan.dialects.failover.FailoverLog;
 import java.util.HashMap;
 import java.util.List;
@@ -88,5 +90,23 @@ final class PostgresDefaultsTest {
     try (FailoverLog log = Server.open(subscriber)) {
       assertThat(log.head().isFresh()).isTrue();
     }
+  }
+
+  @Test
+  void productThatOnlySpeaksTheProtocolIsRefusedBeforeATableIsCreated() throws Exception {
+    String database = Server.newDatabase();
+    Server.execute("postgres", "CREATE DATABASE " + database);
+    Server.execute(
+        database,
+        "CREATE OR REPLACE FUNCTION pg_catalog.version() RETURNS text LANGUAGE sql"
+            + " AS $$SELECT 'PostgreSQL 15.12-YB-2025.1.0.0-b0 on x86_64-pc-linux-gnu'$$");
+
+    assertThatThrownBy(() -> Server.open(Server.host(), database, Server.login()))
+        .hasMessageContaining("the server is YugabyteDB")
+        .satisfies(e -> assertThat(Outages.isTransient((LogException) e)).isFalse());
+
+    assertThat(
+            Server.number(database, "SELECT count(*) FROM pg_tables WHERE schemaname = 'public'"))
+        .isZero();
   }
 }

@@ -17,6 +17,8 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.sec.ECPrivateKey;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.cert.X509v2CRLBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509v2CRLBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
@@ -72,6 +74,23 @@ public final class Authority {
             .addSanIpAddress(ip)
             .addExtendedKeyUsageServerAuth()
             .addExtendedKeyUsageClientAuth()
+            .buildIssuedBy(root));
+  }
+
+  /**
+   * Issues a certificate for a server on 127.0.0.1 with any name, even one that no URI may have.
+   */
+  public X509Bundle serverNamed(String name) {
+    GeneralName[] names = {
+      new GeneralName(GeneralName.dNSName, name),
+      new GeneralName(GeneralName.iPAddress, "127.0.0.1")
+    };
+    return built(() ->
+        TEMPLATE
+            .copy()
+            .subject("CN=server")
+            .addExtensionOctetString("2.5.29.17", false, new GeneralNames(names).getEncoded())
+            .addExtendedKeyUsageServerAuth()
             .buildIssuedBy(root));
   }
 
