@@ -7,8 +7,8 @@ import dev.rowan.raft.PeerCalls;
 import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftException;
 import io.netty.buffer.ByteBuf;
-import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Queries the process at an address for its identity. Used by a single thread, which blocks until
  * the query finishes.
  */
+@ChannelHandler.Sharable
 public final class Discovery extends SimpleChannelInboundHandler<ByteBuf> {
   private static final int FRAME_BYTES_MAX = PeerCalls.DESCRIPTION_BYTES_MAX + 1024;
 
@@ -30,6 +31,12 @@ public final class Discovery extends SimpleChannelInboundHandler<ByteBuf> {
    * The connect timeout. It allows for a lost first packet, which TCP retransmits after one second.
    */
   private static final Duration CONNECT_MAX = Duration.ofSeconds(2);
+
+  /**
+   * The delay before another connection is opened. A proxy may have accepted the earlier ones
+   * before the member listened, and will then never answer them.
+   */
+  private static final Duration REDIAL_AFTER = Duration.ofSeconds(1);
 
   private final CompletableFuture<DiscoveredMember> answer = new CompletableFuture<>();
 
@@ -49,10 +56,12 @@ public final class Discovery extends SimpleChannelInboundHandler<ByteBuf> {
     } catch (TimeoutException e) {
       throw new RaftException.NotDiscovered(address + ": no response within " + atMost, e);
     } finally {
+      // This also closes the connections.
       var _ = loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
   }
 
+  /** Dials again every second, and keeps the earlier connections, which may just be slow. */
   private DiscoveredMember ask(
       EventLoopGroup loop,
       PeerAddress address,
@@ -61,23 +70,29 @@ public final class Discovery extends SimpleChannelInboundHandler<ByteBuf> {
       CompletableFuture<Void> cancelled)
       throws ExecutionException, TimeoutException, InterruptedException {
     Duration connectMax = atMost.compareTo(CONNECT_MAX) < 0 ? atMost : CONNECT_MAX;
-    ChannelFuture connecting =
-        PeerSockets.connect(loop, address, tls, connectMax, FRAME_BYTES_MAX, this);
-    Channel channel = connecting.channel();
-    connecting.addListener(done -> {
-      if (!done.isSuccess()) {
-        answer.completeExceptionally(done.cause());
-      }
-    });
-    channel.closeFuture().addListener(closed -> fail("the connection was closed"));
+    var dialling =
+        loop.scheduleAtFixedRate(
+            () -> watch(PeerSockets.connect(loop, address, tls, connectMax, FRAME_BYTES_MAX, this)),
+            0,
+            REDIAL_AFTER.toMillis(),
+            TimeUnit.MILLISECONDS);
     try {
       Object _ =
           CompletableFuture.anyOf(answer, cancelled).get(atMost.toMillis(), TimeUnit.MILLISECONDS);
       fail("cancelled");
       return answer.get();
     } finally {
-      var _ = channel.close();
+      dialling.cancel(false);
     }
+  }
+
+  private void watch(ChannelFuture connecting) {
+    connecting.addListener(done -> {
+      if (!done.isSuccess()) {
+        answer.completeExceptionally(done.cause());
+      }
+    });
+    connecting.channel().closeFuture().addListener(closed -> fail("the connection was closed"));
   }
 
   private void fail(String why) {

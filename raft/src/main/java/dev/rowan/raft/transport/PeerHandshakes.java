@@ -8,6 +8,8 @@ import java.net.InetSocketAddress;
 
 /** Sets up TLS on a connection between members. Runs on the connection's event loop. */
 final class PeerHandshakes {
+  private static final long CLOSE_MILLIS_MAX = 100;
+
   private PeerHandshakes() {}
 
   static void dial(Channel channel, PeerTls tls, String host) {
@@ -34,6 +36,8 @@ final class PeerHandshakes {
   }
 
   private static void add(Channel channel, PeerTls tls, SslHandler handler) {
+    // By default, closing a connection whose handshake is stuck would take three seconds.
+    handler.setCloseNotifyFlushTimeoutMillis(CLOSE_MILLIS_MAX);
     handler
         .handshakeFuture()
         .addListener(done -> {

@@ -58,6 +58,11 @@ public final class PeerLink implements AutoCloseable {
   /** The address that was dialled, or null if the other member opened the connection. */
   private final @Nullable PeerAddress address;
 
+  private final Duration silenceMax;
+
+  /** The number of frames that have arrived. */
+  private final AtomicLong received = new AtomicLong();
+
   private final Consumer<PeerRoute.Lane> callBack;
   private final Runnable removed;
 
@@ -72,6 +77,7 @@ public final class PeerLink implements AutoCloseable {
    * established.
    *
    * @param connection opens the connection, given the handler for its frames
+   * @param silenceMax how long the connection may stay silent after a call that times out was sent
    * @param callBack runs if the other member cannot reach this one
    * @param removed runs if the other member refuses a call because this member has been removed
    */
@@ -80,8 +86,10 @@ public final class PeerLink implements AutoCloseable {
       Function<ChannelHandler, ChannelFuture> connection,
       PeerThreads threads,
       RaftMetrics.PeerTraffic measures,
+      Duration silenceMax,
       Consumer<PeerRoute.Lane> callBack,
       Runnable removed) {
+    this.silenceMax = silenceMax;
     this.removed = removed;
     this.address = address;
     this.threads = threads;
@@ -256,11 +264,13 @@ public final class PeerLink implements AutoCloseable {
     if (!channel.isOpen()) {
       call.fail("the connection is closed");
     }
-    var deadline =
-        threads
-            .raft()
-            .schedule(
-                () -> call.fail("no response in time"), atMost.toMillis(), TimeUnit.MILLISECONDS);
+    long receivedBefore = received.get();
+    Runnable timeOut =
+        () -> {
+          call.fail("no response in time");
+          closeIfSilent(receivedBefore, silenceMax.minus(atMost));
+        };
+    var deadline = threads.raft().schedule(timeOut, atMost.toMillis(), TimeUnit.MILLISECONDS);
     var _ =
         call.future()
             .whenComplete((value, thrown) -> {
@@ -268,6 +278,21 @@ public final class PeerLink implements AutoCloseable {
               deadline.cancel(false);
             });
     return call.future();
+  }
+
+  /**
+   * Closes the connection unless a frame arrives. TCP doesn't notice a proxy that accepts data
+   * without passing it on, and a new connection may work.
+   */
+  private void closeIfSilent(long receivedBefore, Duration within) {
+    Runnable check =
+        () -> {
+          if (received.get() == receivedBefore) {
+            fail("the connection is silent");
+            forceClose();
+          }
+        };
+    var _ = threads.raft().schedule(check, Math.max(0, within.toMillis()), TimeUnit.MILLISECONDS);
   }
 
   private void write(byte kind, long number, Payload body) {
@@ -330,6 +355,7 @@ public final class PeerLink implements AutoCloseable {
 
     @Override
     protected void channelRead0(ChannelHandlerContext context, ByteBuf frame) {
+      received.incrementAndGet();
       measures.received(Integer.BYTES + frame.readableBytes());
       byte kind = frame.readByte();
       long number = frame.readLong();

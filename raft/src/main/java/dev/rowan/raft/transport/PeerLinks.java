@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * are opened on demand. Thread-safe and non-blocking.
  */
 public final class PeerLinks implements AutoCloseable {
+  /** The number of election timeouts after which a connection that doesn't respond is closed. */
+  private static final int SILENT_ELECTIONS_MAX = 3;
+
   private final RaftConfig config;
   private final int frameBytesMax;
   private final PeerThreads threads;
@@ -194,6 +197,7 @@ public final class PeerLinks implements AutoCloseable {
             connection,
             threads,
             measures.of(peerId),
+            config.timing().election().multipliedBy(SILENT_ELECTIONS_MAX),
             lane -> callBack(peerId, lane),
             () -> refusedAsRemoved = true);
     link.greet(

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.Flow;
 import dev.rowan.harness.PeerProxy;
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.TcpProxy;
 import dev.rowan.raft.Cluster;
 import dev.rowan.raft.DiscoveredMember;
 import dev.rowan.raft.PeerCalls;
@@ -19,6 +21,8 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -111,6 +115,20 @@ class DiscoveryTest {
           .isInstanceOf(RaftException.NotDiscovered.class)
           .hasMessageContaining(silent)
           .hasMessageContaining("no response within");
+    }
+  }
+
+  @Test
+  void connectionThatAProxyNeverAnswersDoesNotHideTheMember() throws Exception {
+    var silent = new TcpProxy.Route();
+    silent.requests().set(Flow.Mode.HOLD);
+    var first = new AtomicBoolean(true);
+    try (Cluster cluster = Cluster.of(1, directory);
+        TcpProxy proxy =
+            TcpProxy.to(
+                cluster.listen(1).getPort(),
+                (_, _) -> Optional.of(first.getAndSet(false) ? silent : new TcpProxy.Route()))) {
+      assertThat(RaftMembers.discover(proxy.host(), null, LONG).memberId()).isEqualTo(1);
     }
   }
 }

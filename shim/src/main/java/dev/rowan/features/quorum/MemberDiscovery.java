@@ -30,14 +30,17 @@ final class MemberDiscovery implements Bootstrap.MemberListQuery {
   private static final Logger LOG = LoggerFactory.getLogger(MemberDiscovery.class);
 
   /**
-   * How long to wait for a response after another member has accepted the connection. etcd uses the
-   * same value. The timeout is long because a busy member may take seconds to respond. Without its
-   * response, a member that has lost its log could start and vote twice.
+   * How long to wait for a response after another member or its proxy has accepted the connection.
+   * A busy member may take seconds to respond. Without its response, a member that has lost its log
+   * could start and vote twice.
    *
    * <p>The timeout doesn't delay members that start at the same time, because each one either
    * refuses the connection or immediately replies that it is starting.
    */
-  static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(5);
+
+  /** How long a joining member keeps asking the others. etcd uses the same value. */
+  private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(10);
 
   /** The delay before all members are queried again. */
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
@@ -90,7 +93,7 @@ final class MemberDiscovery implements Bootstrap.MemberListQuery {
 
   @Override
   public boolean awaitRetry() throws StartException, InterruptedException {
-    if (stopwatch.elapsed().compareTo(RESPONSE_TIMEOUT) >= 0) {
+    if (stopwatch.elapsed().compareTo(JOIN_TIMEOUT) >= 0) {
       return false;
     }
     pause();
