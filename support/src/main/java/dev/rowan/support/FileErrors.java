@@ -1,5 +1,6 @@
 package dev.rowan.support;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryNotEmptyException;
@@ -10,6 +11,9 @@ import java.nio.file.NotDirectoryException;
 
 /** Describes failed file operations for operators. Java's messages often contain only the path. */
 public final class FileErrors {
+  /** A full disk may still report this much free space. */
+  private static final long FULL_BYTES_MAX = 1 << 20;
+
   private FileErrors() {}
 
   /** Returns the affected path, if it is known, and the reason. */
@@ -22,6 +26,8 @@ public final class FileErrors {
   /** Returns the reason alone, for a message that already names the file. */
   public static String reason(IOException e) {
     return switch (e) {
+      case FileSystemException failure when lacksInodes(failure) ->
+          failure.getReason() + ", although it has free bytes: it has run out of inodes";
       case FileSystemException failure when failure.getReason() != null -> failure.getReason();
       case NoSuchFileException _ -> "no such file or directory";
       case AccessDeniedException _ -> "permission denied";
@@ -30,5 +36,14 @@ public final class FileErrors {
       case DirectoryNotEmptyException _ -> "the directory is not empty";
       default -> e.getMessage() == null ? e.toString() : e.getMessage();
     };
+  }
+
+  /** Returns whether a file couldn't be created for lack of space on a disk that has space. */
+  private static boolean lacksInodes(FileSystemException e) {
+    File directory =
+        e.getFile() == null ? null : new File(e.getFile()).getAbsoluteFile().getParentFile();
+    return "No space left on device".equals(e.getReason())
+        && directory != null
+        && directory.getUsableSpace() > FULL_BYTES_MAX;
   }
 }

@@ -216,7 +216,7 @@ final class DatabaseFile implements AutoCloseable {
       statement.executeUpdate("COMMIT");
       statement.execute("PRAGMA journal_mode = WAL");
     } catch (SQLException e) {
-      throw SqliteErrors.translate(e, "creating " + path);
+      throw SqliteErrors.translate(e, "creating " + path, path);
     }
   }
 
@@ -270,7 +270,7 @@ final class DatabaseFile implements AutoCloseable {
       }
       statement.executeUpdate(KineGuard.VIEW);
     } catch (SQLException e) {
-      throw SqliteErrors.translate(e, "creating the tables of " + path);
+      throw SqliteErrors.translate(e, "creating the tables of " + path, path);
     }
   }
 
@@ -309,7 +309,7 @@ final class DatabaseFile implements AutoCloseable {
       statement.executeUpdate("PRAGMA user_version = " + version);
       mirror = follows;
     } catch (SQLException e) {
-      throw SqliteErrors.translateWrite(e, "setting the format of " + path, path);
+      throw SqliteErrors.translate(e, "setting the format of " + path, path);
     }
   }
 

@@ -47,7 +47,7 @@ public final class KineGuard {
       statement.executeUpdate(VIEW);
       statement.executeUpdate("COMMIT");
     } catch (SQLException e) {
-      throw SqliteErrors.translate(e, "protecting " + store + " from kine");
+      throw SqliteErrors.translate(e, "protecting " + store + " from kine", store);
     }
   }
 

@@ -146,7 +146,7 @@ public final class MemberFile implements AutoCloseable {
         Statement statement = connection.createStatement()) {
       return SqliteReader.note(statement);
     } catch (SQLException e) {
-      throw SqliteErrors.translate(e, "reading " + copy);
+      throw SqliteErrors.translate(e, "reading " + copy, copy);
     }
   }
 

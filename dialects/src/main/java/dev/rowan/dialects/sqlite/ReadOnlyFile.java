@@ -151,7 +151,8 @@ public final class ReadOnlyFile {
     } catch (IOException e) {
       throw new LogException.Unavailable(operation + file + ": " + FileErrors.describe(e), e);
     } catch (SQLException e) {
-      throw translate(e, operation + file);
+      String fault = SqliteErrors.fileSystemFault(e, file);
+      throw translate(e, operation + file + (fault == null ? "" : ": " + fault));
     }
   }
 

@@ -58,7 +58,7 @@ final class SqliteBulkLoad implements BulkLoad {
       writer.insertRows(rows);
       writer.upsertMeta(meta, base.position() + 1);
     } catch (SQLException e) {
-      throw SqliteErrors.translateWrite(e, "bulk loading " + where, where);
+      throw SqliteErrors.translate(e, "bulk loading " + where, where);
     }
   }
 
@@ -76,7 +76,7 @@ final class SqliteBulkLoad implements BulkLoad {
         throw new LogException.Conflict("the head of " + where + " has moved");
       }
     } catch (SQLException e) {
-      throw SqliteErrors.translateWrite(e, "bulk loading " + where, where);
+      throw SqliteErrors.translate(e, "bulk loading " + where, where);
     }
     try {
       writer.commit();

@@ -1,6 +1,7 @@
 package dev.rowan.dialects.sqlite;
 
 import dev.rowan.dialects.LogException;
+import dev.rowan.support.FileErrors;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -10,6 +11,7 @@ import java.sql.SQLException;
 import java.util.Locale;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
@@ -38,28 +40,22 @@ final class SqliteErrors {
    * Translates an error from a call that committed nothing.
    *
    * @param operation a description of the failed operation, including the file name
+   * @param database the database file, whose file system is examined if it may be the cause
    */
-  static LogException translate(SQLException e, String operation) {
-    String message = operation + ": " + e.getMessage();
-    SQLiteErrorCode code = SQLiteErrorCode.getErrorCode(primaryCode(e));
-    return switch (code) {
+  static LogException translate(SQLException e, String operation, Path database) {
+    String fault = fileSystemFault(e, database);
+    // A write error occurs before the commit completes. The English message is "Disk quota
+    // exceeded", and most translations also use the word "quota".
+    if (fault != null && isWriteError(e) && fault.toLowerCase(Locale.ROOT).contains("quota")) {
+      return new LogException.Full(operation + ": the file system quota is exceeded", e);
+    }
+    String message = operation + ": " + (fault == null ? "" : fault + ": ") + e.getMessage();
+    return switch (SQLiteErrorCode.getErrorCode(primaryCode(e))) {
       case SQLITE_FULL -> new LogException.Full(message, e);
       case SQLITE_CORRUPT, SQLITE_NOTADB, SQLITE_FORMAT, SQLITE_CONSTRAINT, SQLITE_ERROR ->
           new LogException.Corrupt(message + ". The file is damaged: restore a backup", e);
       default -> new LogException.Unavailable(message, e);
     };
-  }
-
-  /**
-   * Translates an error from a write that committed nothing.
-   *
-   * @param database the database file, which is needed to check whether a disk quota caused the
-   *     error
-   */
-  static LogException translateWrite(SQLException e, String operation, Path database) {
-    return rejectedByQuota(e, database)
-        ? new LogException.Full(operation + ": the file system quota is exceeded", e)
-        : translate(e, operation);
   }
 
   /**
@@ -80,30 +76,32 @@ final class SqliteErrors {
     return e.getErrorCode() & PRIMARY_MASK;
   }
 
-  /**
-   * Returns whether a statement failed because of a disk quota. SQLite reports EDQUOT like any
-   * other I/O error, so this method checks by writing a probe file in the same directory. Such a
-   * write error occurs before the commit completes, so nothing was committed.
-   */
-  private static boolean rejectedByQuota(SQLException e, Path database) {
-    boolean write =
-        e instanceof SQLiteException error
-            && error.getResultCode() == SQLiteErrorCode.SQLITE_IOERR_WRITE;
-    String name = database.getFileName() + ".quota-" + UUID.randomUUID();
-    return write && quotaExceeded(database.resolveSibling(name));
+  private static boolean isWriteError(SQLException e) {
+    return e instanceof SQLiteException error
+        && error.getResultCode() == SQLiteErrorCode.SQLITE_IOERR_WRITE;
   }
 
-  private static boolean quotaExceeded(Path file) {
+  /**
+   * Returns why no file can be written next to the database, if that may have caused the error.
+   * SQLite doesn't report the operating system's reason, such as a read-only file system, a lack of
+   * inodes or an exceeded quota.
+   */
+  static @Nullable String fileSystemFault(SQLException e, Path database) {
+    return switch (SQLiteErrorCode.getErrorCode(primaryCode(e))) {
+      case SQLITE_IOERR, SQLITE_CANTOPEN, SQLITE_READONLY -> probe(database, isWriteError(e));
+      default -> null;
+    };
+  }
+
+  private static @Nullable String probe(Path database, boolean writes) {
+    Path file = database.resolveSibling(database.getFileName() + ".probe-" + UUID.randomUUID());
     try (FileChannel channel = FileChannel.open(file, OPTIONS)) {
-      ByteBuffer step = ByteBuffer.allocate(STEP_BYTES);
-      while (channel.size() < PROBE_BYTES) {
-        channel.write(step.clear());
+      while (writes && channel.size() < PROBE_BYTES) {
+        channel.write(ByteBuffer.allocate(STEP_BYTES));
       }
-      return false;
+      return null;
     } catch (IOException e) {
-      // The English message is "Disk quota exceeded", and most translations also use the word
-      // "quota".
-      return String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT).contains("quota");
+      return FileErrors.reason(e);
     }
   }
 }

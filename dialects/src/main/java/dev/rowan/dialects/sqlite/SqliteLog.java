@@ -105,7 +105,7 @@ public final class SqliteLog implements RewindableLog {
       throw e;
     } catch (SQLException e) {
       file.close();
-      throw SqliteErrors.translate(e, "opening " + file.path());
+      throw SqliteErrors.translate(e, "opening " + file.path(), file.path());
     }
   }
 
@@ -351,13 +351,14 @@ public final class SqliteLog implements RewindableLog {
       }
     } catch (LogException reading) {
       e.addSuppressed(reading);
-      throw new LogException.UnknownOutcome(operation + ": " + e.getMessage(), e);
+      String message = SqliteErrors.translate(e, operation, file.path()).getMessage();
+      throw new LogException.UnknownOutcome(String.valueOf(message), e);
     }
-    LogException rejected = SqliteErrors.translateWrite(e, operation, file.path());
+    LogException rejected = SqliteErrors.translate(e, operation, file.path());
     if (rejected instanceof LogException.Full || !SqliteErrors.isIoError(e)) {
       throw rejected;
     }
-    throw new LogException.UnknownOutcome(operation + ": " + e.getMessage(), e);
+    throw new LogException.UnknownOutcome(String.valueOf(rejected.getMessage()), e);
   }
 
   @Override

@@ -61,7 +61,7 @@ final class SqliteReaders {
       return read.with(slot.reader);
     } catch (SQLException e) {
       close(slot);
-      throw SqliteErrors.translate(e, "reading " + file.path());
+      throw SqliteErrors.translate(e, "reading " + file.path(), file.path());
     } finally {
       free.add(slot);
     }
@@ -82,7 +82,7 @@ final class SqliteReaders {
         var _ = read.with(reader);
       }
     } catch (SQLException e) {
-      throw SqliteErrors.translate(e, operation);
+      throw SqliteErrors.translate(e, operation, file.path());
     } finally {
       longReadLock.readLock().unlock();
     }

@@ -112,7 +112,7 @@ final class SqliteWrites implements AutoCloseable {
         }
         recordHead(found);
       } catch (SQLException e) {
-        throw SqliteErrors.translate(e, "opening " + file.path());
+        throw SqliteErrors.translate(e, "opening " + file.path(), file.path());
       }
     }
     return open;
@@ -178,7 +178,7 @@ final class SqliteWrites implements AutoCloseable {
         checkpointer.failed(e);
       }
       discard();
-      throw SqliteErrors.translateWrite(e, operation + file.path(), file.path());
+      throw SqliteErrors.translate(e, operation + file.path(), file.path());
     }
   }
 

@@ -27,6 +27,8 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteException;
 
 /** Tests the log on a 4 MB file system. Requires root. */
 @Suite.Ci
@@ -173,5 +175,15 @@ final class SqliteFullDiskTest {
       rows.add(next);
       assertThat(ScannedLog.from(log).rows()).isEqualTo(rows);
     }
+  }
+
+  @Test
+  void writeErrorOnAReadOnlyFileSystemIsNotReportedAsAFullDisk() {
+    Exec.output("mount", "-o", "remount,ro", directory.toString());
+    var error = new SQLiteException("disk I/O error", SQLiteErrorCode.SQLITE_IOERR_WRITE);
+
+    assertThat(SqliteErrors.translate(error, "appending", directory.resolve("quota.db")))
+        .isInstanceOf(LogException.Unavailable.class)
+        .hasMessageContaining("Read-only file system");
   }
 }

@@ -117,4 +117,10 @@ public record SmallDisk(Path directory) implements AutoCloseable {
       throw new UncheckedIOException(e);
     }
   }
+
+  /** Leaves room for data, but for no further file. */
+  public void exhaustInodes() {
+    String used = Exec.output("df", "--output=iused", directory.toString()).replaceAll("\\D", "");
+    Exec.output("mount", "-o", "remount,nr_inodes=" + used, directory.toString());
+  }
 }

@@ -319,4 +319,24 @@ final class SqliteFaultsIT {
     assertThat(process.log().lines()).as(process.log()).hasSize(1);
     assertThat(process.log()).contains(expectedTexts).contains("\"level\":\"fatal\"");
   }
+
+  @Test
+  void lackOfInodesIsNamedBySnapshotsAndAtStartup() {
+    try (SmallDisk disk = SmallDisk.mount(256);
+        Server server = Rowan.over("sqlite://" + disk.directory().resolve("rowan.db"));
+        Client client = server.client()) {
+      disk.exhaustInodes();
+
+      assertThatThrownBy(
+              () -> client.maintenance().snapshot(SnapshotRequest.getDefaultInstance()).next())
+          .hasMessageContaining("run out of inodes");
+
+      assertThat(server.process().terminate()).isZero();
+      disk.exhaustInodes();
+      try (ServerProcess again = Rowan.launch("sqlite://" + disk.directory().resolve("rowan.db"))) {
+        assertThat(again.awaitExit()).isEqualTo(1);
+        assertThat(again.log()).contains("run out of inodes");
+      }
+    }
+  }
 }

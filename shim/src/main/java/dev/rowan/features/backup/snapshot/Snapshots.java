@@ -11,12 +11,14 @@ import dev.rowan.proto.etcdserverpb.SnapshotResponse;
 import dev.rowan.store.Store;
 import dev.rowan.store.model.PruningHold;
 import dev.rowan.support.Digests;
+import dev.rowan.support.FileErrors;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Duration;
@@ -75,6 +77,9 @@ public final class Snapshots {
     } catch (TempFile.FullException e) {
       log.atError().addKeyValue("error", e.getMessage()).log("a snapshot found no room");
       call.fail(EtcdError.SNAPSHOT_NO_SPACE.exception());
+    } catch (FileSystemException e) {
+      log.atError().addKeyValue("error", FileErrors.describe(e)).log("a snapshot found no room");
+      call.fail(EtcdError.SNAPSHOT_NO_SPACE.exception().with(FileErrors.reason(e), false));
     } catch (LogException | IOException | RuntimeException e) {
       fail(call, e);
     }
