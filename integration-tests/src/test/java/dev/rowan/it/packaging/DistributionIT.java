@@ -1,12 +1,14 @@
 package dev.rowan.it.packaging;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.rowan.cli.NotifySocket;
 import dev.rowan.harness.DebianPackages;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.ServerProcess;
 import dev.rowan.harness.Suite;
+import dev.rowan.it.Members;
 import dev.rowan.it.Server;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -232,5 +234,48 @@ final class DistributionIT {
     return ServerProcess.start(
         Packages.withCleanEnvironment(variables, List.of("sh", "-c", "exec " + command)),
         directory.resolve(log));
+  }
+
+  /** Proxmox's default CPU has no AVX, whereas the hosts that build the packages have it. */
+  @ParameterizedTest
+  @ValueSource(strings = {"alone", "quorum"})
+  void classCacheWorksOnACpuWithoutAvx(String kind) throws IOException {
+    assumeTrue(Packages.architecture().equals("amd64"));
+    int port = Ports.free();
+    int peer = Ports.free();
+    List<String> flags =
+        new ArrayList<>(
+            List.of(
+                "--data-dir=" + directory.resolve(kind),
+                "--listen-client-urls=" + Members.url(port)));
+    if (kind.equals("quorum")) {
+      flags.addAll(Members.flags("a", peer, "a=" + Members.url(peer)));
+    }
+    List<String> emulated = new ArrayList<>(List.of("qemu-x86_64-static", "-cpu", "qemu64"));
+    try (ServerProcess server =
+        ServerProcess.start(rowan(flags.toArray(String[]::new)), directory.resolve(kind + ".log"))
+            .awaitReady()) {
+      emulated.addAll(
+          List.of(Files.readString(Path.of("/proc/" + server.pid() + "/cmdline")).split("\0")));
+      assertThat(server.terminate()).isZero();
+    }
+    // Snapshots are written there, and Debian keeps /tmp in memory.
+    assertThat(emulated).contains("-Djava.io.tmpdir=/var/tmp");
+
+    try (ServerProcess server =
+        ServerProcess.start(emulated, directory.resolve(kind + "-qemu.log"))) {
+      server.awaitReady();
+
+      assertThat(
+              Packages.etcdctl(
+                  directory,
+                  "127.0.0.1:" + port,
+                  "--command-timeout=2m",
+                  "--dial-timeout=2m",
+                  "put",
+                  "a",
+                  "1"))
+          .isEqualTo("OK\n");
+    }
   }
 }

@@ -66,8 +66,9 @@ record S3Error(int status, String code, String text) {
     return status == CONFLICT || status == PRECONDITION_FAILED || kind() == Kind.LOCKED;
   }
 
+  /** Returns whether the server lacks a feature. Alibaba Cloud reports that with status 400. */
   boolean isUnsupported() {
-    return status == NOT_IMPLEMENTED;
+    return status == NOT_IMPLEMENTED || code.equals("NotImplemented");
   }
 
   private boolean lacksBucket() {

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests backups through the real S3 client against servers whose responses differ from those of
@@ -196,5 +197,18 @@ final class S3DialectsTest extends BackedUpStores {
     s3.truncatedAfter = 5;
 
     assertThatThrownBy(() -> restored(null)).hasMessageContaining("truncated a listing");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {400, 501})
+  void backupBeginsOnAServerWithoutConditionalWrites(int status) throws Exception {
+    s3.refusals = call -> call.conditional() ? new Refusal(status, "NotImplemented") : null;
+    Machine machine = start("a");
+
+    machine.put("a", "1");
+    machine.tick(3);
+
+    assertThat(failing(machine)).isEmpty();
+    assertThat(restored(null)).isEqualTo(machine.content());
   }
 }

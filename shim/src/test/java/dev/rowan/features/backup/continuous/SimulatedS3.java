@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedS3 implements AutoCloseable {
   /** A request, and whether the object that it names exists. Listings use the method LIST. */
-  record Call(String method, String name, boolean exists) {}
+  record Call(String method, String name, boolean exists, boolean conditional) {}
 
   record Refusal(int status, String code) {}
 
@@ -68,7 +68,8 @@ final class SimulatedS3 implements AutoCloseable {
       String name = uri.path().replaceFirst("^/backups/?", "");
       String method = name.isEmpty() ? "LIST" : exchange.getRequestMethod();
       boolean exists = Files.isRegularFile(root.resolve(name));
-      Refusal refusal = refusals.apply(new Call(method, name, exists));
+      boolean conditional = exchange.getRequestHeaders().containsKey("If-None-Match");
+      Refusal refusal = refusals.apply(new Call(method, name, exists, conditional));
       if (refusal != null) {
         refuse(exchange, refusal);
       } else if (method.equals("LIST")) {
@@ -80,7 +81,7 @@ final class SimulatedS3 implements AutoCloseable {
       } else if (method.equals("DELETE")) {
         objects.delete(name);
         respond(exchange, 204, new byte[0]);
-      } else if (exists && exchange.getRequestHeaders().containsKey("If-None-Match")) {
+      } else if (exists && conditional) {
         refuse(exchange, new Refusal(412, "PreconditionFailed"));
       } else {
         objects.put(name, ByteSource.wrap(body));
