@@ -177,7 +177,7 @@ final class Services {
     Leadership.LeaderStatus place = store.leadership().progress();
     JsonObject status = new JsonObject();
     status.addProperty("id", Long.toHexString(store.identity().memberId()));
-    status.addProperty("term", place.term());
+    status.addProperty("term", store.identity().term());
     status.addProperty("commit", place.index());
     status.addProperty("lead", Long.toHexString(place.leaderId()));
     status.addProperty(

@@ -5,6 +5,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.store.host.Threads;
 import dev.rowan.store.model.Leadership;
+import dev.rowan.store.model.Term;
 import dev.rowan.store.request.CommandQueue;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.time.Duration;
@@ -26,10 +27,9 @@ public interface Cluster {
   /**
    * Determines the role of this process. Called after the log has been read.
    *
-   * @param newestTerm the term of the most recently started instance
    * @param position supplies the position up to which the store has read the log
    */
-  Role role(long clusterId, long newestTerm, LongSupplier position, Threads threads);
+  Role role(long clusterId, Term term, LongSupplier position, Threads threads);
 
   /**
    * Connects the cluster to the sequencer before the sequencer starts, and starts the cluster's

@@ -14,6 +14,7 @@ import dev.rowan.store.host.Threads;
 import dev.rowan.store.log.LogHealth;
 import dev.rowan.store.model.HeartbeatRequest;
 import dev.rowan.store.model.Leadership;
+import dev.rowan.store.model.Term;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.CommandQueue;
 import dev.rowan.store.sharing.Instances;
@@ -50,7 +51,7 @@ public final class InstanceCluster implements Cluster {
   private volatile Set<Long> absent = Set.of();
 
   private long memberId;
-  private long term;
+  private long firstTerm;
 
   /**
    * Creates the cluster as seen by this instance.
@@ -109,10 +110,13 @@ public final class InstanceCluster implements Cluster {
   }
 
   @Override
-  public Role role(long clusterId, long newestTerm, LongSupplier position, Threads threads) {
-    term = newestTerm + 1;
-    Identity identity = Identity.of(clusterId, memberId, term);
-
+  public Role role(long clusterId, Term term, LongSupplier position, Threads threads) {
+    // As in etcd, the restart of a single server begins a term. The start of an instance of a
+    // shared
+    // log doesn't, because the others would report a lower term until they have read the new one.
+    term.raiseTo(Math.max(Term.FIRST, term.value() + (instances().shared() ? 0 : 1)));
+    firstTerm = term.value();
+    Identity identity = Identity.of(clusterId, memberId, term::value);
     return new Role(identity, new InstanceLeadership(identity, instances(), position), false);
   }
 
@@ -127,9 +131,8 @@ public final class InstanceCluster implements Cluster {
         "Always 0, because this server is not a quorum member.",
         () -> 0,
         "etcd_server_snapshot_apply_in_progress_total");
-    // If this write fails, the next startup reuses the term. That is harmless, because the term
-    // only appears in response headers.
-    var _ = sequencer.submit(new Command.BeginTerm(term));
+    // If this write fails, the next startup reuses the term, so it still doesn't fall.
+    var _ = sequencer.submit(new Command.BeginTerm(firstTerm));
     if (failover != null && instances().shared()) {
       Failover own = failover;
       own.whenRecovered(() -> register(own.registered(), sequencer));
@@ -242,7 +245,7 @@ public final class InstanceCluster implements Cluster {
     @Override
     public LeaderStatus progress() {
       long applied = position.getAsLong();
-      return new LeaderStatus(identity.term(), instances.leaderId(), false, applied, applied);
+      return new LeaderStatus(instances.leaderId(), false, applied, applied);
     }
 
     @Override

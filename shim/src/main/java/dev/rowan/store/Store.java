@@ -37,6 +37,7 @@ import dev.rowan.proto.etcdserverpb.PutResponse;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
 import dev.rowan.proto.etcdserverpb.RangeStreamResponse;
+import dev.rowan.proto.etcdserverpb.ResponseHeader;
 import dev.rowan.proto.etcdserverpb.StatusResponse;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
@@ -288,6 +289,15 @@ public final class Store implements AutoCloseable {
           }
 
           @Override
+          public void whenProgressCurrent(LinearizableRead response) {
+            if (parts.role.elected()) {
+              response.run(); // The leader sends each commit to its followers.
+            } else {
+              whenCurrent(response);
+            }
+          }
+
+          @Override
           public void require(ByteString key, ByteString rangeEnd) {
             authenticator.permitRead(caller, key, rangeEnd).confirm();
           }
@@ -462,16 +472,17 @@ public final class Store implements AutoCloseable {
     LogMaintenance.LogSize size = parts.size.measured();
     long revision = view().revision();
     Leadership.LeaderStatus place = leadership().progress();
+    ResponseHeader header = identity().header(revision);
     StatusResponse.Builder response =
         StatusResponse.newBuilder()
-            .setHeader(identity().header(revision))
+            .setHeader(header)
             .setVersion(Version.ETCD)
             .setDbSize(size.bytes())
             .setDbSizeInUse(size.bytesInUse())
             .setLeader(place.leaderId())
             .setRaftIndex(place.index())
             .setRaftAppliedIndex(place.appliedIndex())
-            .setRaftTerm(place.term())
+            .setRaftTerm(header.getRaftTerm())
             .setIsLearner(place.learner())
             .setStorageVersion(Version.ETCD_STORAGE)
             .setDbSizeQuota(parts.quota.bytes())

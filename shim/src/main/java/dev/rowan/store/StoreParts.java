@@ -60,6 +60,8 @@ import dev.rowan.telemetry.metrics.Registrar;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -133,6 +135,9 @@ final class StoreParts {
   /** Null unless the quota policy is fair. */
   private final @Nullable EarlyCompaction earlyCompaction;
 
+  /** When the grace period of the shutdown ends, or empty if it hasn't begun. */
+  private volatile OptionalLong graceEndNanos = OptionalLong.empty();
+
   /** The components that detect the writes of other instances. */
   record Sharing(ReadGate gate, LogPoller poller) {}
 
@@ -172,7 +177,7 @@ final class StoreParts {
     threads = new Threads(host, log.readers());
     role =
         cluster.role(
-            state.head().clusterId(), state.newestTerm(), () -> index.view().position(), threads);
+            state.head().clusterId(), state.meta().term(), () -> index.view().position(), threads);
     Identity identity = role.identity();
     StoreConfig.QuotaPolicy policy = config.quotaPolicy();
     sizeRefresh = new SizeRefresh(log, size, threads.defragmenting);
@@ -477,6 +482,7 @@ final class StoreParts {
   }
 
   void closeStreams(Duration grace) {
+    graceEndNanos = OptionalLong.of(host.clock().nanoTime() + grace.toNanos());
     hub.close();
     var _ =
         threads.timer.schedule(
@@ -515,14 +521,20 @@ final class StoreParts {
 
   /**
    * Deregisters this instance. If it stayed registered, a failover in the next few seconds would
-   * have to assume that writes it had acknowledged were lost.
+   * have to assume that writes it had acknowledged were lost. If a failover is under way, as when a
+   * node that also runs the primary is drained, the rest of the grace period is spent waiting for
+   * the new primary.
    */
   private void deregister() {
+    CompletableFuture<?> done = cluster.deregister(sequencer);
     try {
-      var _ =
-          cluster
-              .deregister(sequencer)
-              .get(SHUTDOWN_RESPONSE_TIMEOUT.toNanos() / 2, TimeUnit.NANOSECONDS);
+      try {
+        var _ = done.get(SHUTDOWN_RESPONSE_TIMEOUT.toNanos() / 2, TimeUnit.NANOSECONDS);
+      } catch (TimeoutException e) {
+        LOG.info("this instance is waiting for the database before it exits");
+        long now = host.clock().nanoTime();
+        var _ = done.get(graceEndNanos.orElse(now) - now, TimeUnit.NANOSECONDS);
+      }
     } catch (ExecutionException | TimeoutException e) {
       LOG.debug(
           "cannot deregister this instance; the other instances will remove its registration", e);

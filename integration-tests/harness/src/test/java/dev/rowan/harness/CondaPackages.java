@@ -16,9 +16,13 @@ public final class CondaPackages {
    * @param arguments the packages with their versions, and any options for micromamba
    */
   public static Path bin(String name, String... arguments) {
+    return bin(Directories.CACHE, name, arguments);
+  }
+
+  static Path bin(Path cache, String name, String... arguments) {
     Path directory =
         Directories.cached(
-            Directories.CACHE,
+            cache,
             name,
             empty -> {
               List<String> command =

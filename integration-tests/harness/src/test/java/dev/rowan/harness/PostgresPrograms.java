@@ -25,7 +25,7 @@ final class PostgresPrograms {
    * The cache directory. Root uses a different one, because other users can't access root's home
    * directory.
    */
-  private static final Path CACHE = ROOT ? Path.of("/var/cache/rowan-tests") : Directories.CACHE;
+  static final Path CACHE = ROOT ? Path.of("/var/cache/rowan-tests") : Directories.CACHE;
 
   private static final URL ARCHIVE = archive();
 
@@ -86,7 +86,8 @@ final class PostgresPrograms {
     return command(DIRECTORY, "postgres");
   }
 
-  private static List<String> command(Path directory, String program) {
+  /** Returns the command that runs a program of an installation as {@link #USER}. */
+  static List<String> command(Path directory, String program) {
     List<String> command = new ArrayList<>();
     if (ROOT) {
       command.addAll(List.of("setpriv", "--reuid=" + USER, "--regid=65534", "--clear-groups"));

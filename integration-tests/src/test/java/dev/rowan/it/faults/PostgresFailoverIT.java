@@ -20,6 +20,7 @@ import dev.rowan.proto.etcdserverpb.PutResponse;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -190,6 +191,28 @@ final class PostgresFailoverIT extends FailoverContract {
 
     try (Server server = Rowan.over(database.endpoint())) {
       assertThat(server.process().log()).containsPattern("other roles can read.*anon");
+    }
+  }
+
+  /** A node that runs both the primary and an instance is drained. */
+  @Test
+  void instanceThatStopsDuringASwitchoverCausesNoRevisionSkip() throws Exception {
+    try (Server stopping = Rowan.over(database.endpoint());
+        Server surviving = Rowan.over(database.endpoint())) {
+      put(stopping, "a");
+      long last = put(surviving, "b");
+      database.awaitReplication();
+      database.primary().kill();
+
+      var status = CompletableFuture.supplyAsync(stopping.process()::terminate);
+      await()
+          .until(
+              () -> stopping.process().log().contains("waiting for the database before it exits"));
+      database.promote();
+
+      assertThat(status.join()).isZero();
+      assertThat(put(surviving, "c")).isEqualTo(last + 1);
+      assertThat(Scrape.of(surviving.port()).value("rowan_lost_writes_timestamp_seconds")).isZero();
     }
   }
 }

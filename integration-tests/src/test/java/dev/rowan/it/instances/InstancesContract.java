@@ -16,6 +16,7 @@ import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.rowan.proto.etcdserverpb.Member;
 import dev.rowan.proto.etcdserverpb.MemberListRequest;
 import dev.rowan.proto.etcdserverpb.MoveLeaderRequest;
+import dev.rowan.proto.etcdserverpb.PutResponse;
 import dev.rowan.proto.etcdserverpb.StatusRequest;
 import dev.rowan.proto.mvccpb.Event;
 import dev.rowan.proto.mvccpb.Event.EventType;
@@ -250,5 +251,22 @@ abstract class InstancesContract {
   private static void moveLeader(Client client, long target) {
     var _ =
         client.maintenance().moveLeader(MoveLeaderRequest.newBuilder().setTargetID(target).build());
+  }
+
+  /** W-15: kube-apiserver's GETs wait for this response, so it must not lag until the next poll. */
+  @Test
+  void progressResponseCoversWritesThroughOtherInstances() {
+    try (WatchSession watch = clients.getLast().watch()) {
+      watch.create(Requests.watch("watched"));
+      assertThat(watch.response().getCreated()).isTrue();
+
+      for (int i = 0; i < 20; i++) {
+        PutResponse put = clients.getFirst().kv().put(Requests.put("other", "" + i).build());
+        watch.progress();
+
+        assertThat(watch.response().getHeader().getRevision())
+            .isEqualTo(put.getHeader().getRevision());
+      }
+    }
   }
 }

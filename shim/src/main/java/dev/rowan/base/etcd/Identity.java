@@ -9,8 +9,7 @@ import java.util.function.LongSupplier;
 
 /**
  * The cluster ID, member ID and term in the header of every response (C-5, C-6). The IDs survive
- * restarts. A quorum member reports its Raft term. For any other instance, the term increases by
- * one at each startup.
+ * restarts, and the term never falls.
  */
 public final class Identity {
   private final long clusterId;
@@ -24,7 +23,7 @@ public final class Identity {
   }
 
   /**
-   * Returns the identity of an instance of a store.
+   * Returns an identity with a fixed term.
    *
    * @param clusterId a random ID that was chosen when the store was created
    * @param memberId the ID returned by {@link #memberId}
@@ -35,9 +34,9 @@ public final class Identity {
   }
 
   /**
-   * Returns the identity of a quorum member.
+   * Returns the identity of a running server.
    *
-   * @param term supplies the current Raft term
+   * @param term supplies the current term
    */
   public static Identity of(long clusterId, long memberId, LongSupplier term) {
     return new Identity(clusterId, memberId, term);

@@ -5,6 +5,7 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.features.quorum.members.QuorumMembers;
 import dev.rowan.store.Cluster;
 import dev.rowan.store.host.Threads;
+import dev.rowan.store.model.Term;
 import dev.rowan.store.request.CommandQueue;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.time.Duration;
@@ -47,9 +48,9 @@ public final class QuorumCluster implements Cluster {
   public void join(RevisionLog log) {}
 
   @Override
-  public Role role(long clusterId, long newestTerm, LongSupplier position, Threads threads) {
+  public Role role(long clusterId, Term term, LongSupplier position, Threads threads) {
     members = quorum.members(clientUrls, requestTimeout, threads.timer);
-    identity = members.identity(clusterId);
+    identity = members.identity(clusterId, term);
     return new Role(identity, members.leadership(), true);
   }
 

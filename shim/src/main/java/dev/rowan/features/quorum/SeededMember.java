@@ -11,9 +11,11 @@ import dev.rowan.features.quorum.QuorumConfig.Member;
 import dev.rowan.features.quorum.members.MemberIds;
 import dev.rowan.proto.rowanpb.Note;
 import dev.rowan.raft.MemberIdentity;
+import dev.rowan.store.model.Term;
 import dev.rowan.support.FileErrors;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -96,7 +98,7 @@ public record SeededMember(Path file, Path directory, long memberId, List<Member
   public BulkLoad fill(long token) throws LogException {
     MemberFile opened = MemberFile.open(file, clusterId());
     try {
-      return new Seeding(this, opened, opened.beginBulkLoad(token, SEEDED));
+      return new Seeding(this, opened, opened.beginBulkLoad(token, SEEDED), new Term());
     } catch (LogException e) {
       opened.close();
       throw e;
@@ -116,18 +118,28 @@ public record SeededMember(Path file, Path directory, long memberId, List<Member
 
   /**
    * A bulk load that syncs the file when it finishes, because commits to a member's file don't wait
-   * for the disk.
+   * for the disk. It also raises the term, because Raft starts counting again, and the same members
+   * get the same cluster ID.
    */
-  private record Seeding(SeededMember member, MemberFile opened, BulkLoad bulkLoad)
+  private record Seeding(SeededMember member, MemberFile opened, BulkLoad bulkLoad, Term term)
       implements BulkLoad {
     @Override
     public void add(List<LogRow> rows, List<MetaRow> meta) throws LogException {
-      bulkLoad.add(rows, meta);
+      List<MetaRow> others = new ArrayList<>();
+      for (MetaRow row : meta) {
+        if (row.bucket().equals(Term.BUCKET)) {
+          term.raiseTo(Term.of(row));
+        } else {
+          others.add(row);
+        }
+      }
+      bulkLoad.add(rows, others);
     }
 
     @Override
     public Head finish(long revision, long compactRevision, long prunedRevision)
         throws LogException {
+      bulkLoad.add(List.of(), List.of(Term.rowAfterSkip(term.value(), revision)));
       Head head = bulkLoad.finish(revision, compactRevision, prunedRevision);
       opened.sync();
       member.storeIdentity();

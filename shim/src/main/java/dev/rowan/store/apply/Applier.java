@@ -42,6 +42,7 @@ import dev.rowan.store.model.AlarmRows;
 import dev.rowan.store.model.LeaseExpiries;
 import dev.rowan.store.model.LeaseRows;
 import dev.rowan.store.model.MirrorRows;
+import dev.rowan.store.model.Term;
 import dev.rowan.store.quota.FairQuota;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
@@ -59,11 +60,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class Applier {
   private static final Logger log = LoggerFactory.getLogger(Applier.class);
-
-  /** The bucket of the meta row that stores the latest term. */
-  static final String TERM_BUCKET = "term";
-
-  static final ByteString TERM_ID = ByteString.copyFromUtf8("newest");
 
   /**
    * The maximum number of keys in each part of a lease that expires in parts. Small parts leave
@@ -363,8 +359,10 @@ public final class Applier {
   }
 
   private Long beginTerm(long term) {
-    pending.setMeta(TERM_BUCKET, TERM_ID, ByteString.copyFromUtf8(Long.toString(term)));
-    return term;
+    Term own = meta.term();
+    own.raiseTo(term);
+    pending.setMeta(Term.BUCKET, Term.ID, Term.row(own.value()).blob());
+    return own.value();
   }
 
   /**

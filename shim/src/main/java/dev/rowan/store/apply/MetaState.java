@@ -11,14 +11,15 @@ import dev.rowan.store.lease.Lessor;
 import dev.rowan.store.model.AlarmRows;
 import dev.rowan.store.model.LeaseRows;
 import dev.rowan.store.model.MirrorRows;
+import dev.rowan.store.model.Term;
 import dev.rowan.store.quota.Baseline;
 import java.time.Duration;
 import java.util.List;
 
 /**
  * The store's state other than its keys: leases, users and roles, alarms, the downgrade target, a
- * mirror's ownership and the fair quota policy's {@link Baseline}. Each component stores meta rows
- * in its own buckets. Runs on the sequencer's thread.
+ * mirror's ownership, the term and the fair quota policy's {@link Baseline}. Each component stores
+ * meta rows in its own buckets. Runs on the sequencer's thread.
  *
  * <p>{@link #rollback} undoes the changes since the last {@link #commit}.
  */
@@ -28,7 +29,8 @@ public record MetaState(
     AlarmStore alarms,
     DowngradeJob downgrade,
     OwnershipStore ownership,
-    Baseline baseline) {
+    Baseline baseline,
+    Term term) {
 
   /**
    * Loads a row at startup.
@@ -73,6 +75,7 @@ public record MetaState(
       case MirrorRows.BUCKET -> applyFollow(row);
       case Baseline.BUCKET -> baseline.set(Measure.STORAGE, row.blob());
       case Baseline.MEMORY_BUCKET -> baseline.set(Measure.MEMORY, row.blob());
+      case Term.BUCKET -> term.raiseTo(Term.of(row));
       default -> auth.apply(row);
     }
   }

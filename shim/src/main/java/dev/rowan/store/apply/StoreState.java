@@ -17,6 +17,7 @@ import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.lease.Lessor;
 import dev.rowan.store.model.Origin;
+import dev.rowan.store.model.Term;
 import dev.rowan.store.quota.Baseline;
 import dev.rowan.telemetry.metrics.Registrar;
 import java.time.Duration;
@@ -33,16 +34,12 @@ import org.jspecify.annotations.Nullable;
  * component.
  */
 public final class StoreState {
-  /** The meta bucket that stores the term. */
-  public static final String TERM_BUCKET = Applier.TERM_BUCKET;
-
   /** The meta bucket that stores the backup's metadata. */
   public static final String BACKUP_BUCKET = "backup";
 
   private final KeyIndex index;
   private final ValueCache values;
   private final MetaState meta;
-  private final long newestTerm;
   private final @Nullable Origin origin;
   private final List<MetaRow> backupNotes;
   private volatile Head head;
@@ -56,7 +53,6 @@ public final class StoreState {
     this.index = index;
     this.values = values;
     this.meta = loaded.meta;
-    this.newestTerm = loaded.newestTerm;
     this.origin = loaded.origin;
     this.backupNotes = List.copyOf(loaded.backupNotes);
     this.head = head;
@@ -79,7 +75,8 @@ public final class StoreState {
             new AlarmStore(),
             new DowngradeJob(),
             new OwnershipStore(),
-            new Baseline());
+            new Baseline(),
+            new Term());
     MetaLoader loader = new MetaLoader(meta, leaseGrace);
     IndexLoader.Loaded loaded = IndexLoader.load(log, null, loader, host);
     attach(loaded.index().view(), meta.leases());
@@ -122,11 +119,6 @@ public final class StoreState {
    */
   public Head head() {
     return head;
-  }
-
-  /** Returns the term of the most recently started instance, or 1 for a new store. */
-  public long newestTerm() {
-    return newestTerm;
   }
 
   /**
@@ -272,7 +264,6 @@ public final class StoreState {
     private final MetaState meta;
     private final Duration leaseGrace;
     private final List<MetaRow> backupNotes = new ArrayList<>();
-    private long newestTerm = 1;
     private @Nullable Origin origin;
 
     MetaLoader(MetaState meta, Duration leaseGrace) {
@@ -283,9 +274,7 @@ public final class StoreState {
     @Override
     public void accept(MetaRow row) {
       ByteString blob = row.blob();
-      if (blob != null && row.bucket().equals(Applier.TERM_BUCKET)) {
-        newestTerm = Long.parseLong(blob.toStringUtf8());
-      } else if (blob != null && row.bucket().equals(Origin.BUCKET)) {
+      if (blob != null && row.bucket().equals(Origin.BUCKET)) {
         origin = Origin.decode(blob);
       } else if (row.bucket().equals(BACKUP_BUCKET)) {
         backupNotes.add(row);

@@ -7,6 +7,7 @@ import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.MetaRows;
 import dev.rowan.dialects.failover.BatchRange;
 import dev.rowan.dialects.failover.Epoch;
 import dev.rowan.dialects.failover.FailoverLog;
@@ -18,6 +19,7 @@ import dev.rowan.store.model.FailoverConfig;
 import dev.rowan.store.model.KnownState;
 import dev.rowan.store.model.RevisionSkip;
 import dev.rowan.store.model.RevisionSkip.Cause;
+import dev.rowan.store.model.Term;
 import dev.rowan.support.Throttle;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -464,6 +466,8 @@ final class Recovery {
     var skip = new RevisionSkip(state.head().revision(), revision, millis, cause);
     List<MetaRow> meta = FailoverRows.of(state.rows()).completionRows(epoch, millis);
     meta.add(skip.row());
+    long term = Term.of(MetaRows.read(log).find(Term.BUCKET, Term.ID));
+    meta.add(Term.rowAfterSkip(term, revision));
     log.skip(batch(state.head(), revision, revision, meta), state.primary());
     return skip;
   }

@@ -8,11 +8,11 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.etcdserverpb.HashKVRequest;
 import dev.rowan.proto.etcdserverpb.HashKVResponse;
 import dev.rowan.proto.etcdserverpb.HashResponse;
-import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.model.KvHash;
+import dev.rowan.store.model.Term;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
@@ -66,13 +66,13 @@ public final class HashCalls {
   }
 
   /**
-   * Hashes the whole store except the meta row that holds the Raft term, which changes at every
+   * Hashes the whole store except the meta row that holds the Raft term, which can change at a
    * startup.
    */
   public void hash(StreamObserver<HashResponse> reply) {
     runAsLongTask(
         () -> {
-          int hash = hasher.hashAll(StoreState.TERM_BUCKET);
+          int hash = hasher.hashAll(Term.BUCKET);
           long revision = index.view().revision();
           respond(
               reply,

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface Leadership {
 
-  /** Returns this member's current term, leader and progress. */
+  /** Returns this member's current leader and progress. */
   LeaderStatus progress();
 
   /** Returns whether this member is the leader. */
@@ -69,7 +69,7 @@ public interface Leadership {
    * @param appliedIndex the latest entry that the member has applied, which is at most {@code
    *     index}
    */
-  record LeaderStatus(long term, long leaderId, boolean learner, long index, long appliedIndex) {
+  record LeaderStatus(long leaderId, boolean learner, long index, long appliedIndex) {
     public boolean leaderKnown() {
       return leaderId != 0;
     }

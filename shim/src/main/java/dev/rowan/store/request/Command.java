@@ -244,9 +244,6 @@ public sealed interface Command<R> {
   /** Stores an opaque meta row, which no command interprets, and returns the row. */
   record PutMeta(MetaRow row) implements Command<MetaRow> {}
 
-  /**
-   * Stores and returns the new term (the Raft term in response headers) with which an instance
-   * starts after opening the store.
-   */
+  /** Stores and returns the term with which an instance starts, unless the store's is higher. */
   record BeginTerm(long term) implements Command<Long> {}
 }

@@ -13,8 +13,7 @@ public record UpstreamLeadership(Leadership own, Upstream upstream) implements L
     LeaderStatus progress = own.progress();
     return upstream.hasLeader()
         ? progress
-        : new LeaderStatus(
-            progress.term(), 0, progress.learner(), progress.index(), progress.appliedIndex());
+        : new LeaderStatus(0, progress.learner(), progress.index(), progress.appliedIndex());
   }
 
   /**

@@ -34,14 +34,20 @@ public final class WatchRequests implements StreamObserver<WatchRequest> {
   private final Access access;
 
   /**
-   * Determines which keys the stream's client may watch. Access is checked only once, when a
-   * watcher is created.
+   * Connects a stream to its store, and determines which keys its client may watch. Access is
+   * checked only once, when a watcher is created.
    */
   public interface Access {
     /**
      * Runs a permission check as soon as this instance has applied the latest permission changes.
      */
     void whenPermissionsCurrent(LinearizableRead check);
+
+    /**
+     * Runs the response to a progress request once this instance has read the writes that only a
+     * poll would find.
+     */
+    void whenProgressCurrent(LinearizableRead response);
 
     /** Throws an exception unless the client may read the given range. */
     void require(ByteString key, ByteString rangeEnd);
@@ -71,6 +77,9 @@ public final class WatchRequests implements StreamObserver<WatchRequest> {
     Runnable accept = () -> execute(streams -> handle(streams, request));
     if (request.hasCreateRequest()) {
       access.whenPermissionsCurrent(LinearizableRead.of(accept, this::reject));
+    } else if (request.hasProgressRequest()) {
+      // If the database is unavailable, the client still learns how far this instance has read.
+      access.whenProgressCurrent(LinearizableRead.of(accept, _ -> accept.run()));
     } else {
       accept.run();
     }

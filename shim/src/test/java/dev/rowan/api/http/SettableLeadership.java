@@ -5,12 +5,10 @@ import java.util.concurrent.CompletableFuture;
 
 /** A fake leadership state that tests can set. Initially, this member is the leader. */
 final class SettableLeadership implements Leadership {
-  private volatile LeaderStatus progress = new LeaderStatus(2, 1, false, 5, 5);
+  private volatile LeaderStatus progress = new LeaderStatus(1, false, 5, 5);
 
   void set(long leaderId, boolean learner) {
-    progress =
-        new LeaderStatus(
-            progress.term(), leaderId, learner, progress.index(), progress.appliedIndex());
+    progress = new LeaderStatus(leaderId, learner, progress.index(), progress.appliedIndex());
   }
 
   @Override

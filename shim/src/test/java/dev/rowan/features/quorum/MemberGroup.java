@@ -19,6 +19,7 @@ import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMember;
 import dev.rowan.raft.member.RaftMembers;
 import dev.rowan.store.host.Clock;
+import dev.rowan.store.model.Term;
 import dev.rowan.store.request.LinearizableRead;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -183,7 +184,7 @@ public final class MemberGroup implements AutoCloseable {
     members.start((period, task) -> {
       var _ = timer.scheduleWithFixedDelay(task, 0, period.toMillis(), TimeUnit.MILLISECONDS);
     });
-    Identity identity = members.identity(CLUSTER_ID);
+    Identity identity = members.identity(CLUSTER_ID, new Term());
     String name = InProcessServerBuilder.generateName();
     Server server =
         InProcessServerBuilder.forName(name)

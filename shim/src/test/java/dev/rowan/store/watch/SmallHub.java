@@ -63,6 +63,11 @@ final class SmallHub implements AutoCloseable {
           }
 
           @Override
+          public void whenProgressCurrent(LinearizableRead response) {
+            response.run();
+          }
+
+          @Override
           public void require(ByteString key, ByteString rangeEnd) {}
         };
     var service =

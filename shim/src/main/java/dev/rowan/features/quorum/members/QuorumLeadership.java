@@ -57,7 +57,6 @@ final class QuorumLeadership implements Leadership {
     RaftStatus status = raft.status();
     long applied = Math.max(0, status.appliedIndex());
     return new LeaderStatus(
-        status.term(),
         status.leaderId(),
         membership.view().learner(self),
         Math.max(applied, status.commitIndex()),

@@ -10,6 +10,7 @@ import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.proto.rowanpb.MemberStatus;
 import dev.rowan.raft.RaftMember;
 import dev.rowan.store.model.Leadership;
+import dev.rowan.store.model.Term;
 import dev.rowan.store.request.LinearizableRead;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
@@ -195,9 +196,13 @@ public final class QuorumMembers {
         known.hasLeader() ? 0 : leaders.clock().nanoTime() - known.sinceNanos());
   }
 
-  /** Returns the ids and the Raft term for this member's response headers. */
-  public Identity identity(long clusterId) {
-    return Identity.of(clusterId, options.memberId(), leaders::term);
+  /**
+   * Returns the ids and the term for this member's response headers.
+   *
+   * @param stored the term that the store had before it became a quorum, to which Raft's is added
+   */
+  public Identity identity(long clusterId, Term stored) {
+    return Identity.of(clusterId, options.memberId(), () -> stored.value() + leaders.term());
   }
 
   /**
