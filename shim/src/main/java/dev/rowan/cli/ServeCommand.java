@@ -28,6 +28,8 @@ final class ServeCommand {
    */
   private static final int SIGNAL_EXIT = 128;
 
+  private static final int SIGINT = 2;
+
   private ServeCommand() {}
 
   /** Runs the server until it stops, and returns the exit code. */
@@ -92,15 +94,15 @@ final class ServeCommand {
   }
 
   /**
-   * Returns a future that completes on the first signal. A second signal terminates the process
-   * immediately.
+   * Returns a future that completes on the first signal. A later SIGINT terminates the process
+   * immediately. A repeated SIGTERM doesn't, because a supervisor and a wrapper may each send one.
    */
   private static CompletableFuture<Void> onSignals() {
     var stop = new CompletableFuture<Void>();
     Signals.handle(
         List.of("TERM", "INT"),
         number -> {
-          if (!stop.complete(null)) {
+          if (!stop.complete(null) && number == SIGINT) {
             Runtime.getRuntime().halt(SIGNAL_EXIT + number);
           }
         });

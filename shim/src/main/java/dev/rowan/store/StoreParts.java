@@ -501,11 +501,11 @@ final class StoreParts {
     threads.pruning.shutdownNow();
     log.interrupt();
     hub.close();
+    deregister(); // The poller still runs, because it looks for a new primary.
     if (sharing != null) {
       sharing.gate.close();
       sharing.poller.close();
     }
-    deregister();
     removal.close();
     sequencer.close();
     if (sequencer.stopped()) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.rowan.harness.Exec;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.ReplicatedDatabase;
 import dev.rowan.harness.Suite;
@@ -208,6 +209,7 @@ final class PostgresFailoverIT extends FailoverContract {
       await()
           .until(
               () -> stopping.process().log().contains("waiting for the database before it exits"));
+      Exec.output("kill", "-TERM", "" + stopping.process().pid());
       database.promote();
 
       assertThat(status.join()).isZero();

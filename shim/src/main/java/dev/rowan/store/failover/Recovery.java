@@ -11,6 +11,7 @@ import dev.rowan.dialects.MetaRows;
 import dev.rowan.dialects.failover.BatchRange;
 import dev.rowan.dialects.failover.Epoch;
 import dev.rowan.dialects.failover.FailoverLog;
+import dev.rowan.dialects.failover.Primary;
 import dev.rowan.dialects.failover.RewindableLog;
 import dev.rowan.dialects.failover.RewindableLog.Inspected;
 import dev.rowan.dialects.failover.Timeline;
@@ -376,16 +377,28 @@ final class Recovery {
    * is skipped if a standby was promoted.
    */
   private void checkRestoreIsComplete(Timeline before) throws LogException {
-    if (isPromotion(before)) {
-      return;
+    if (!isPromotion(before) && log instanceof FailoverLog) {
+      var _ = readFrom(log, inspected.primary(), () -> log.load(IGNORED));
     }
-    if (log instanceof FailoverLog shared) {
-      shared.bind(inspected.primary());
-      try {
-        var _ = log.load(IGNORED);
-      } finally {
-        shared.bind(null);
-      }
+  }
+
+  private interface Read<T> {
+    T run() throws LogException;
+  }
+
+  /**
+   * Runs an ordinary read, which a log refuses during a recovery unless it is bound to a server.
+   */
+  private static <T> T readFrom(RewindableLog log, Primary server, Read<T> read)
+      throws LogException {
+    if (!(log instanceof FailoverLog shared)) {
+      return read.run();
+    }
+    shared.bind(server);
+    try {
+      return read.run();
+    } finally {
+      shared.bind(null);
     }
   }
 
@@ -466,8 +479,8 @@ final class Recovery {
     var skip = new RevisionSkip(state.head().revision(), revision, millis, cause);
     List<MetaRow> meta = FailoverRows.of(state.rows()).completionRows(epoch, millis);
     meta.add(skip.row());
-    long term = Term.of(MetaRows.read(log).find(Term.BUCKET, Term.ID));
-    meta.add(Term.rowAfterSkip(term, revision));
+    MetaRows stored = readFrom(log, state.primary(), () -> MetaRows.read(log));
+    meta.add(Term.rowAfterSkip(Term.of(stored.find(Term.BUCKET, Term.ID)), revision));
     log.skip(batch(state.head(), revision, revision, meta), state.primary());
     return skip;
   }
