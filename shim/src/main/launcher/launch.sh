@@ -98,7 +98,7 @@ launch() {
   # shellcheck disable=SC2086
   set -- ${ROWAN_JAVA_OPTS:-} "$@"
   # Snapshots and drills need as much temporary space as the store, and many systems keep /tmp in memory.
-  if [ -w "${TMPDIR:-/var/tmp}" ]; then set -- -Djava.io.tmpdir="${TMPDIR:-/var/tmp}" "$@"; fi
+  if [ -n "${TMPDIR:-}" ] || [ -w /var/tmp ]; then set -- -Djava.io.tmpdir="${TMPDIR:-/var/tmp}" "$@"; fi
   # Each profile selects a garbage collector, and the JVM refuses to start if two collectors are selected.
   case ${ROWAN_JAVA_OPTS:-} in *-XX:+Use*GC*) set -- -XX:-UseG1GC -XX:-UseSerialGC "$@" ;; esac
   # With these two collectors, the young generation of jvm.options would leave no room for the class cache's objects.

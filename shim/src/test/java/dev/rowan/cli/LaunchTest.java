@@ -135,7 +135,8 @@ final class LaunchTest {
                 Integer.toString(mib))
             .output();
 
-    assertThat(output.replaceFirst("-Drowan.terminal.*", "").strip()).isEqualTo(printed);
+    assertThat(output.replaceAll(" -Djava.io.tmpdir=\\S+|-Drowan.terminal.*", "").strip())
+        .isEqualTo(printed);
   }
 
   @ParameterizedTest
@@ -146,7 +147,18 @@ final class LaunchTest {
             + " unset ROWAN_PROFILE ROWAN_JAVA_OPTS; launch echo options lib/jar native sqlite cache";
 
     assertThat(Exec.output("sh", "-euc", script, Integer.toString(mib), "--initial-cluster=a"))
-        .contains(lastFlag + " -Drowan.terminal");
+        .contains(lastFlag + " -Djava.io.tmpdir");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', /var/tmp", "/disk, /disk"})
+  void temporaryFilesStayOutOfTmpUnlessTheUserChoosesIt(String variable, String directory) {
+    String script =
+        ". src/main/launcher/launch.sh; TMPDIR=$0 ROWAN_JAVA_OPTS=-Dlater;"
+            + " launch echo options lib/jar native sqlite cache";
+
+    assertThat(Exec.output("sh", "-euc", script, variable))
+        .contains("-Djava.io.tmpdir=" + directory + " -Dlater");
   }
 
   /** A class cache that doesn't exist makes the JVM log an error. */
