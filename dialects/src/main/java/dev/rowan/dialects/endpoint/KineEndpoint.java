@@ -8,8 +8,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Parses the endpoint of kine's database. The format is the same as for Rowan's endpoints, but kine
@@ -75,19 +73,8 @@ public final class KineEndpoint {
           Files.exists(Path.of(MYSQL_SOCKET))
               ? "mysql://root@127.0.0.1," + MYSQL_SOCKET.replace("/", "%2F") + "/"
               : "mysql://root@127.0.0.1/";
-      default -> trimmed.startsWith("postgres") ? withSpaces(trimmed) : trimmed;
+      default -> trimmed;
     };
-  }
-
-  /** Reads a plus sign in a PostgreSQL option as a space, as kine does, except in a password. */
-  private static String withSpaces(String url) {
-    String[] parts = url.split("\\?", 2);
-    return parts.length < 2
-        ? url
-        : Stream.of(parts[1].split("&", -1))
-            .map(
-                option -> option.matches("(ssl)?password=.*") ? option : option.replace("+", "%20"))
-            .collect(Collectors.joining("&", parts[0] + "?", ""));
   }
 
   /**

@@ -68,8 +68,8 @@ final class PostgresVariables {
 
   /** Adds arguments such as {@code -c statement_timeout=5s --lock-timeout=1s}. */
   void options(Setting setting) {
-    // Most URL encoders write a plus sign for the space between two arguments.
-    String arguments = setting.value().replaceAll("(?<=-c)\\+|\\+(?=-[-c])", " ");
+    // Most URL encoders write a space as a plus sign, which means nothing else in these positions.
+    String arguments = setting.value().replaceAll("(?<=-c|,|\\\\)\\+|\\+(?=-[-c])", " ");
     for (String argument : ARGUMENT.matcher(arguments).results().map(MatchResult::group).toList()) {
       Matcher parts = ASSIGNMENT.matcher(argument.replace("\\", ""));
       if (!parts.matches()

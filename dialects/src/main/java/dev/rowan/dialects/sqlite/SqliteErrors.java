@@ -2,15 +2,9 @@ package dev.rowan.dialects.sqlite;
 
 import dev.rowan.dialects.LogException;
 import dev.rowan.support.FileErrors;
-import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.util.Locale;
-import java.util.Set;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
@@ -22,14 +16,6 @@ final class SqliteErrors {
    * batch size.
    */
   private static final int PROBE_BYTES = 8 << 20;
-
-  private static final int STEP_BYTES = 1 << 20;
-
-  private static final Set<StandardOpenOption> OPTIONS =
-      Set.of(
-          StandardOpenOption.CREATE_NEW,
-          StandardOpenOption.WRITE,
-          StandardOpenOption.DELETE_ON_CLOSE);
 
   private SqliteErrors() {}
 
@@ -88,20 +74,9 @@ final class SqliteErrors {
    */
   static @Nullable String fileSystemFault(SQLException e, Path database) {
     return switch (SQLiteErrorCode.getErrorCode(primaryCode(e))) {
-      case SQLITE_IOERR, SQLITE_CANTOPEN, SQLITE_READONLY -> probe(database, isWriteError(e));
+      case SQLITE_IOERR, SQLITE_CANTOPEN, SQLITE_READONLY ->
+          FileErrors.probe(database, isWriteError(e) ? PROBE_BYTES : 0);
       default -> null;
     };
-  }
-
-  private static @Nullable String probe(Path database, boolean writes) {
-    Path file = database.resolveSibling(database.getFileName() + ".probe-" + UUID.randomUUID());
-    try (FileChannel channel = FileChannel.open(file, OPTIONS)) {
-      while (writes && channel.size() < PROBE_BYTES) {
-        channel.write(ByteBuffer.allocate(STEP_BYTES));
-      }
-      return null;
-    } catch (IOException e) {
-      return FileErrors.reason(e);
-    }
   }
 }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -73,20 +72,16 @@ final class KineEndpointTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "u:a+b@h/db?options=-c+work_mem%3D8MB+-c+jit%3Doff, u:a%2Bb@h/db?options=-c%20work_mem=8MB%20-c%20jit=off",
-    "u@h/db?password=a+b&application_name=my+app, u@h/db?password=a%2Bb&application_name=my%20app",
-    "u@h/db?timezone=Etc/GMT%2B5, u@h/db?timezone=Etc/GMT+5"
-  })
-  void plusSignInAnOptionIsASpaceExceptInAPassword(String spelling, String encoded) {
-    assertThat(KineEndpoint.parse("postgres://" + spelling, Path.of(".")))
-        .isEqualTo(Endpoint.parse("postgres://" + encoded, Path.of(".")));
-  }
-
-  @Test
-  void argumentsSeparatedByPlusSignsAlsoWorkWithoutKine() {
-    String url = "postgres://u@h/db?options=-c+work_mem%3D8MB+--jit%3Doff";
-
-    assertThat(Endpoint.parse(url, Path.of("."))).isEqualTo(KineEndpoint.parse(url, Path.of(".")));
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "options=-c+work_mem%3D8MB+--jit%3Doff | options=-c%20work_mem=8MB%20--jit=off",
+        "options=-c+DateStyle%3DISO%2C%5C+DMY | options=-c%20DateStyle=ISO,%5C%20DMY",
+        "options=-c+TimeZone%3DGMT%2B5 | options=-c%20TimeZone=GMT%2B5",
+        "user=a+b&password=c+d | user=a%2Bb&password=c%2Bd"
+      })
+  void plusSignIsASpaceOnlyWhereItSeparatesArguments(String spelling, String encoded) {
+    assertThat(KineEndpoint.parse("postgres://h/db?" + spelling, Path.of(".")))
+        .isEqualTo(Endpoint.parse("postgres://h/db?" + encoded, Path.of(".")));
   }
 }

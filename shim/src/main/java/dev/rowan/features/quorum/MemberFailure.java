@@ -1,7 +1,9 @@
 package dev.rowan.features.quorum;
 
 import dev.rowan.raft.OtherStoreException;
+import dev.rowan.support.FileErrors;
 import java.nio.file.Path;
+import java.util.Objects;
 
 /**
  * A disk or data problem that forces a member to stop. The failed writes were never acknowledged,
@@ -31,9 +33,11 @@ public final class MemberFailure extends Exception {
           + " If the other members have the correct store, replace this member. Otherwise, "
           + "stop them and start this member with --force-new-cluster";
     }
-    String reason = root.getMessage();
+    String fault = FileErrors.probe(directory, 0);
+    String reason =
+        (fault == null ? "" : fault + ": ") + Objects.requireNonNullElse(root.getMessage(), root);
     return "the member cannot go on with its data directory %s, where %s bytes are free: %s. Once the"
-            .formatted(data, directory.toFile().getUsableSpace(), reason == null ? root : reason)
+            .formatted(data, directory.toFile().getUsableSpace(), reason)
         + " cause is fixed, restart the member: it will fetch the missing data from the "
         + "other members";
   }
