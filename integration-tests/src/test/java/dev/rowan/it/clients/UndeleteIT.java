@@ -288,7 +288,6 @@ final class UndeleteIT {
     assertThat(differing)
         .containsOnly(
             Map.entry("Service shop/front", "spec.clusterIP spec.clusterIPs[0]"),
-            Map.entry("PersistentVolumeClaim shop/data", "managers"),
             Map.entry(
                 "Deployment shop/front", "metadata.annotations.deployment.kubernetes.io/revision"),
             Map.entry("Secret shop/ci-token-admin", "data.token"),
@@ -297,7 +296,6 @@ final class UndeleteIT {
             Map.entry(
                 "Pod shop/db-0",
                 "metadata.annotations.kubernetes.io/limit-ranger spec.containers[0].resources.limits.cpu spec.containers[0].resources.requests.cpu"));
-    differing.remove("PersistentVolumeClaim shop/data");
     // The summary reports only the number of controller-created objects, not their names.
     differing.remove("Pod shop/db-0");
     assertThat(summary).contains(differing.keySet());

@@ -66,7 +66,8 @@ class LargeAnswersIT {
 
       assertThatThrownBy(() -> client.kv().range(ALL)).hasMessageContaining("larger than max");
       assertOversizedWritesAreRejected(client);
-      jsonIsLimited(server, database.equals("SQLite") ? 15 : 11);
+      // A database's driver needs copies of the rows, so the limit for all responses comes first.
+      jsonIsLimited(server, database.equals("SQLite") ? "too large for JSON" : "larger than max");
       assertOnlyOversizedWatcherIsCancelled(client);
 
       assertThat(server.process().isAlive()).isTrue();
@@ -88,12 +89,12 @@ class LargeAnswersIT {
     assertThat(count.getHeader().getRevision()).isEqualTo(KEYS + 1);
   }
 
-  private static void jsonIsLimited(Server server, int tooManyKeys)
+  private static void jsonIsLimited(Server server, String refusal)
       throws IOException, InterruptedException {
     try (HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
-      HttpResponse<String> tooMany = range(http, server, tooManyKeys);
+      HttpResponse<String> tooMany = range(http, server, 15);
       assertThat(tooMany.statusCode()).isEqualTo(429);
-      assertThat(tooMany.body()).contains("too large for JSON");
+      assertThat(tooMany.body()).contains(refusal);
       // Together these responses exceed the memory limit, so the requests succeed only if the
       // server frees the memory after each response.
       for (int i = 0; i < 4; i++) {

@@ -111,6 +111,8 @@ final class TracingIT {
       assertThat(attributes.remove("server.port")).isNotNull();
       Map<String, AnyValue> theirs = attributes(expected.getAttributesList());
       theirs.remove("server.port");
+      // The tests' etcd shares Kubernetes' newer tracing library. etcd's release has the old name.
+      theirs.put("rpc.response.status_code", theirs.remove("rpc.status_code"));
       assertThat(attributes).isEqualTo(theirs);
       assertThat(span.getKind()).isEqualTo(expected.getKind());
       assertThat(span.getStatus()).isEqualTo(expected.getStatus());
