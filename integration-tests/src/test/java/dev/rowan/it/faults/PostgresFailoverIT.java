@@ -21,7 +21,6 @@ import dev.rowan.proto.etcdserverpb.PutResponse;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -205,14 +204,14 @@ final class PostgresFailoverIT extends FailoverContract {
       database.awaitReplication();
       database.primary().kill();
 
-      var status = CompletableFuture.supplyAsync(stopping.process()::terminate);
+      Exec.output("kill", "-TERM", "" + stopping.process().pid());
       await()
           .until(
               () -> stopping.process().log().contains("waiting for the database before it exits"));
       Exec.output("kill", "-TERM", "" + stopping.process().pid());
       database.promote();
 
-      assertThat(status.join()).isZero();
+      assertThat(stopping.process().awaitExit()).isZero();
       assertThat(put(surviving, "c")).isEqualTo(last + 1);
       assertThat(Scrape.of(surviving.port()).value("rowan_lost_writes_timestamp_seconds")).isZero();
     }
