@@ -11,26 +11,6 @@ import org.jspecify.annotations.Nullable;
 public final class Patroni implements AutoCloseable {
   private static final String VERSION = "5.0.0";
 
-  /** The shortest timeouts that Patroni accepts, so that a test sees many rounds of its loop. */
-  private static final String CONFIG =
-      """
-      scope: shop
-      name: a
-      restapi: {listen: "127.0.0.1:%1$s", connect_address: "127.0.0.1:%1$s"}
-      bootstrap:
-        dcs: {ttl: 20, loop_wait: 1, retry_timeout: 9}
-        initdb: [no-sync]
-      postgresql:
-        listen: 127.0.0.1:%2$s
-        connect_address: 127.0.0.1:%2$s
-        data_dir: %3$s/data
-        bin_dir: %4$s
-        pgpass: %3$s/pgpass
-        parameters: {unix_socket_directories: ""}
-        pg_hba: [host all all 127.0.0.1/32 trust, host replication all 127.0.0.1/32 trust]
-        authentication: {superuser: {username: admin}, replication: {username: copier}}
-      """;
-
   private final Path directory = Directories.temporary();
   private @Nullable ServerProcess process;
 
@@ -56,7 +36,7 @@ public final class Patroni implements AutoCloseable {
     Exec.output(
         bin.resolve("python").toString(), "-m", "pip", "install", "patroni[etcd3]==" + VERSION);
     Path config = directory.resolve("patroni.yml");
-    Files.writeString(config, CONFIG.formatted(Ports.free(), Ports.free(), directory, bin) + store);
+    Files.writeString(config, settings(bin) + store);
     Exec.output("chown", "-R", PostgresPrograms.USER, directory.toString());
     List<String> command = new ArrayList<>(List.of("env", "-C", directory.toString()));
     command.addAll(PostgresPrograms.command(bin.resolve(".."), "patroni"));
@@ -71,5 +51,29 @@ public final class Patroni implements AutoCloseable {
     if (process != null) {
       var _ = process.terminate();
     }
+  }
+
+  /**
+   * Uses the shortest timeouts that Patroni accepts, so that a test sees many rounds of its loop.
+   */
+  private String settings(Path bin) {
+    return """
+    scope: shop
+    name: a
+    restapi: {listen: "127.0.0.1:%1$s", connect_address: "127.0.0.1:%1$s"}
+    bootstrap:
+      dcs: {ttl: 20, loop_wait: 1, retry_timeout: 9}
+      initdb: [no-sync]
+    postgresql:
+      listen: 127.0.0.1:%2$s
+      connect_address: 127.0.0.1:%2$s
+      data_dir: %3$s/data
+      bin_dir: %4$s
+      pgpass: %3$s/pgpass
+      parameters: {unix_socket_directories: ""}
+      pg_hba: [host all all 127.0.0.1/32 trust, host replication all 127.0.0.1/32 trust]
+      authentication: {superuser: {username: admin}, replication: {username: copier}}
+    """
+        .formatted(Ports.free(), Ports.free(), directory, bin);
   }
 }
