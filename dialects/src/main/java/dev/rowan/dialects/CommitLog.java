@@ -11,6 +11,12 @@ import org.jspecify.annotations.Nullable;
  * any thread may read.
  */
 public interface CommitLog {
+  /** The {@link #leaderTerm} of a log to which every instance may append. */
+  long NO_ELECTIONS = -1;
+
+  /** The {@link #leaderTerm} of a quorum's member that isn't the leader. */
+  long NOT_LEADING = 0;
+
   /** Reads the latest committed head. Never reads from a replica or a cache. */
   Head head() throws LogException;
 
@@ -136,4 +142,9 @@ public interface CommitLog {
           Math.min(Runtime.getRuntime().availableProcessors() + 1L, Memory.HEAP_BYTES >> 25),
           READERS_MIN,
           9);
+
+  /** Returns the Raft term in which this member believes that it is the leader. Doesn't block. */
+  default long leaderTerm() {
+    return NO_ELECTIONS;
+  }
 }

@@ -197,7 +197,7 @@ final class StoreParts {
             log,
             () -> state.head().revision(),
             state.meta().leases(),
-            identity.term(),
+            log.leaderTerm(),
             timeout,
             host.clock());
     if (cluster instanceof InstanceCluster instances) {

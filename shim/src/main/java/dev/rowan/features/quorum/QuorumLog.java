@@ -26,6 +26,7 @@ import dev.rowan.raft.PeerCalls;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMember;
+import dev.rowan.raft.RaftStatus;
 import dev.rowan.raft.member.RaftMembers;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -138,6 +139,13 @@ public final class QuorumLog implements SharedLog {
   /** Returns the number of snapshots that this member has installed since the log was opened. */
   public long installs() {
     return machine.installs();
+  }
+
+  /** {@inheritDoc} The term is read twice, because a status isn't an atomic snapshot. */
+  @Override
+  public long leaderTerm() {
+    RaftStatus status = member.status();
+    return status.leader() && member.status().term() == status.term() ? status.term() : NOT_LEADING;
   }
 
   @Override

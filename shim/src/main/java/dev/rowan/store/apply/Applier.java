@@ -86,9 +86,9 @@ public final class Applier {
    * leases by its own clock.
    */
   public enum Renewals {
-    /** There are no other instances. */
+    /** There are no other instances, or they reset all leases before they expire any. */
     PRIVATE,
-    /** The lease's row is written again, as in a quorum. */
+    /** The lease's row is written again. */
     ROW,
     /** The batch includes a renewal notice, which costs a database server less than an update. */
     NOTICE

@@ -112,7 +112,6 @@ final class BatchCommit {
 
   /** Commits as many commands from the front of the batch as fit in one transaction. */
   private Outcome attempt(List<QueuedCommand<?>> batch) throws LogException, InterruptedException {
-    health.protectLeases(identity.term());
     try (PendingBatch pending = state.newBatch()) {
       var applier =
           new Applier(pending, identity, writer.renewals(), quota, health.expiryKeysMax());

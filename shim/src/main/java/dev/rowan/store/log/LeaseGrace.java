@@ -1,5 +1,6 @@
 package dev.rowan.store.log;
 
+import dev.rowan.dialects.CommitLog;
 import dev.rowan.store.lease.Lessor;
 
 /**
@@ -34,11 +35,13 @@ final class LeaseGrace {
   }
 
   /**
-   * Resets every lease to its full TTL if the term has changed, as etcd does, because renewals may
-   * have failed while there was no leader.
+   * Resets every lease to its full TTL in a leader's first batch, as etcd does, because only the
+   * former leader knew of the renewals. For the same reason, no lease has expired on a follower.
+   *
+   * @param current the log's {@link CommitLog#leaderTerm}
    */
   void enterTerm(long current) {
-    if (current != term) {
+    if (current != term || current == CommitLog.NOT_LEADING) {
       term = current;
       leases.renewAll();
     }

@@ -66,6 +66,12 @@ public final class LogWriter {
 
   private int conflicts;
 
+  /** The log's {@link CommitLog#leaderTerm} when the current attempt began. */
+  private long attemptTerm;
+
+  /** The {@link #attemptTerm} of the latest append. */
+  private long appendedTerm;
+
   /**
    * A position that includes every write acknowledged before the current batch's commands arrived,
    * or the maximum value if none is known.
@@ -110,7 +116,11 @@ public final class LogWriter {
     if (revisionLog instanceof FailoverLog) {
       return Applier.Renewals.NOTICE;
     }
-    return isShared() ? Applier.Renewals.ROW : Applier.Renewals.PRIVATE;
+    // A leader keeps renewals to itself, because its successor resets all leases. It must first
+    // have
+    // appended in its term, so that an expiry which a former leader has prepared can only conflict.
+    boolean soleWriter = attemptTerm > CommitLog.NOT_LEADING && attemptTerm == appendedTerm;
+    return isShared() && !soleWriter ? Applier.Renewals.ROW : Applier.Renewals.PRIVATE;
   }
 
   /** Returns the meta rows that the next batch must include. */
@@ -167,6 +177,8 @@ public final class LogWriter {
     try {
       recoverIfDue();
       readOtherBatches();
+      attemptTerm = revisionLog.leaderTerm();
+      health.protectLeases(attemptTerm);
       outcome = attempt.run();
     } catch (LogException e) {
       outcome = notAppended(e);
@@ -244,6 +256,7 @@ public final class LogWriter {
           appendDirectly(batch);
         }
         health.appended(batch);
+        appendedTerm = attemptTerm;
         return new Outcome.Committed(recovering);
       } catch (LogException e) {
         LogFailure failure = LogFailure.of(e);
@@ -313,6 +326,11 @@ public final class LogWriter {
       if (state.head().position() < currentAtPosition) {
         throw new LogException.Conflict("another instance has appended to the log");
       }
+    }
+    // A follower can read the head too, but only a leader may confirm a private renewal.
+    if (revisionLog.leaderTerm() != attemptTerm) {
+      throw new LogException.Unavailable(
+          "the leader has changed", new IllegalStateException("term " + attemptTerm));
     }
   }
 

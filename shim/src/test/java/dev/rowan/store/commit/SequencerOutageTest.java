@@ -186,7 +186,7 @@ final class SequencerOutageTest {
             SmallStore.writer(failing, loaded, SmallStore.host()),
             loaded,
             null,
-            Identity.of(loaded.head().clusterId(), 1, term::get),
+            Identity.of(loaded.head().clusterId(), 1, 2),
             timeout,
             SmallStore.host());
     sequencer.start();
@@ -196,6 +196,9 @@ final class SequencerOutageTest {
   /** Wraps the log so that its appends fail as configured by the test. */
   private RevisionLog failing(RevisionLog log) {
     return InterceptedLog.of((method, arguments) -> {
+      if (method.getName().equals("leaderTerm")) {
+        return term.get();
+      }
       if (method.getName().equals("append")) {
         LogException next = thrown.poll();
         if (next != null) {
