@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,6 +36,9 @@ public final class Defragmenter {
 
   private static final Duration PAUSE_MAX = Duration.ofMillis(20);
 
+  /** How much shorter than its step a pause is if nothing has been written since the last one. */
+  private static final int IDLE_PAUSE_DIVISOR = 16;
+
   /**
    * The timeout for one step. The usual request timeout doesn't apply, because the first step on an
    * old database file rewrites the entire file.
@@ -44,6 +48,7 @@ public final class Defragmenter {
   private static final Logger log = LoggerFactory.getLogger(Defragmenter.class);
 
   private final Work work;
+  private final LongSupplier position;
   private final StoreSize size;
   private final Executor thread;
   private final Metrics metrics;
@@ -66,10 +71,19 @@ public final class Defragmenter {
       StoreSize size,
       Executor thread,
       Metrics metrics) {
-    this(() -> sequencer.runMaintenance(revisionLog::defragment, STEP_MAX), size, thread, metrics);
+    this(
+        () -> sequencer.runMaintenance(revisionLog::defragment, STEP_MAX),
+        () -> sequencer.head().position(),
+        size,
+        thread,
+        metrics);
   }
 
-  Defragmenter(Work work, StoreSize size, Executor thread, Metrics metrics) {
+  /**
+   * @param position supplies the log's position, which shows whether clients are writing
+   */
+  Defragmenter(Work work, LongSupplier position, StoreSize size, Executor thread, Metrics metrics) {
+    this.position = position;
     this.work = work;
     this.size = size;
     this.thread = thread;
@@ -123,11 +137,14 @@ public final class Defragmenter {
     Stopwatch total = Stopwatch.createStarted();
     metrics.defragmenting(true);
     try {
+      long before = position.getAsLong();
       for (Stopwatch step = Stopwatch.createStarted(); work.step(); step.reset().start()) {
-        // Pause for as long as the step took, to let writers run. Without a pause, this thread
-        // would reacquire the lock on a quorum member's database file before a waiting thread had
-        // woken up.
-        LockSupport.parkNanos(Math.min(step.elapsed().toNanos(), PAUSE_MAX.toNanos()));
+        // While clients write, they get half of the time. Without any pause, this thread would
+        // reacquire the lock on a quorum member's file before a waiting thread had woken up.
+        long now = position.getAsLong();
+        long pauseNanos = step.elapsed().toNanos() / (now == before ? IDLE_PAUSE_DIVISOR : 1);
+        before = now;
+        LockSupport.parkNanos(Math.min(pauseNanos, PAUSE_MAX.toNanos()));
       }
       metrics.defragmented(total.elapsed().toNanos());
       size.measure();

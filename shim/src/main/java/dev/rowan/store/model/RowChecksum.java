@@ -1,13 +1,18 @@
 package dev.rowan.store.model;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
 import dev.rowan.proto.mvccpb.KeyValue;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
+import java.util.zip.CheckedOutputStream;
 
 /**
  * A CRC-32C over rows in etcd's encoding. Given the same sequence of writes, etcd computes the same
@@ -31,6 +36,13 @@ public final class RowChecksum {
   private static final int ROW_KEY_BYTES = 2 * Long.BYTES + 2;
 
   private final CRC32C crc = new CRC32C();
+
+  /**
+   * Passes an encoded row to the checksum without allocating, and a large value without copying.
+   */
+  private final CodedOutputStream encoder =
+      CodedOutputStream.newInstance(new CheckedOutputStream(OutputStream.nullOutputStream(), crc));
+
   private final ByteBuffer rowKey = ByteBuffer.allocate(ROW_KEY_BYTES);
 
   public RowChecksum() {
@@ -45,7 +57,12 @@ public final class RowChecksum {
       rowKey.put((byte) 't');
     }
     crc.update(rowKey.flip());
-    crc.update(stored(row).toByteArray());
+    try {
+      stored(row).writeTo(encoder);
+      encoder.flush();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Adds a meta row, using an encoding that is specific to Rowan (M-4). */

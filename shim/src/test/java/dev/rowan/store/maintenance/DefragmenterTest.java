@@ -53,6 +53,7 @@ class DefragmenterTest {
               }
               return false;
             },
+            () -> 0,
             size,
             thread::add,
             new Metrics("test"));
@@ -139,6 +140,7 @@ class DefragmenterTest {
               }
               return false;
             },
+            () -> 0,
             size,
             thread::add,
             new Metrics("test"));
