@@ -48,6 +48,7 @@ import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.store.access.Authenticator;
 import dev.rowan.store.access.RequestChecks;
 import dev.rowan.store.alarm.Alarms;
+import dev.rowan.store.apply.ReadAhead;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.Scheduler;
@@ -113,6 +114,7 @@ public final class Store implements AutoCloseable {
             authenticator,
             state.index(),
             state.values(),
+            new ReadAhead(state.values()),
             this::whenLinearizable,
             threads.readsOn(threads.readers, config.requestTimeout()),
             threads.readsOn(threads.largeReads(), config.requestTimeout()),

@@ -5,6 +5,7 @@ import dev.rowan.base.memory.Reservation;
 import dev.rowan.base.memory.ResponseQueue;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.store.apply.ValueCache.Use;
 import java.util.Arrays;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -105,17 +106,25 @@ public final class ResponseRows {
     }
     bytes += refs.heapBytes();
     reserve.accept(Math.min(bytesMax, bytes + copyBytes(bytes)));
-    long[] ids = refs.ids();
+    // In the order of their ids, neighbouring rows share a page of the database.
+    RowRefs ordered = refs.inIdOrder();
+    long[] ids = ordered.ids();
+    int[] slots = new int[found.length];
+    @Nullable KeyValue[] rows = new KeyValue[ids.length];
+    for (int i = 0; i < found.length; i++) {
+      slots[i] = Arrays.binarySearch(ids, refs.id(i));
+      rows[slots[i]] = found[i];
+    }
+    Use use = events ? Use.EVENTS : values.couldHold(refs.heapBytes()) ? Use.LATEST : Use.ONCE;
     for (int from = 0, to; from < ids.length; from = to) {
-      to = endOfPiece(refs, from);
-      long[] piece = Arrays.copyOfRange(ids, from, to);
-      @Nullable KeyValue[] rows = Arrays.copyOfRange(found, from, to);
-      var _ =
-          events
-              ? values.readEvents(piece, rows, Long.MAX_VALUE)
-              : values.read(piece, rows, Long.MAX_VALUE);
-      System.arraycopy(rows, 0, found, from, rows.length);
+      to = endOfPiece(ordered, from);
+      @Nullable KeyValue[] piece = Arrays.copyOfRange(rows, from, to);
+      var _ = values.read(Arrays.copyOfRange(ids, from, to), piece, Long.MAX_VALUE, use);
+      System.arraycopy(piece, 0, rows, from, piece.length);
       progress.run();
+    }
+    for (int i = 0; i < found.length; i++) {
+      found[i] = found[i] == null ? rows[slots[i]] : found[i];
     }
   }
 

@@ -36,12 +36,22 @@ public final class RowRefs {
   }
 
   public void add(KeyEntry entry, long id) {
+    add(id, entry.bytesOf(id));
+  }
+
+  void addAll(RowRefs other) {
+    for (int i = 0; i < other.count; i++) {
+      add(other.ids[i], other.sizes[i]);
+    }
+  }
+
+  private void add(long id, int size) {
     if (count == ids.length) {
       ids = Arrays.copyOf(ids, 2 * count);
       sizes = Arrays.copyOf(sizes, 2 * count);
     }
     ids[count] = id;
-    sizes[count] = entry.bytesOf(id);
+    sizes[count] = size;
     heapBytes += ValueCache.heapBytes(sizes[count++]);
   }
 
@@ -56,6 +66,24 @@ public final class RowRefs {
 
   public long[] ids() {
     return Arrays.copyOf(ids, count);
+  }
+
+  /** Returns the same rows in ascending order of their ids, without duplicates. */
+  RowRefs inIdOrder() {
+    var ordered = new RowRefs();
+    long[] sorted = ids();
+    Arrays.sort(sorted);
+    for (long id : sorted) {
+      if (ordered.count == 0 || sorted[ordered.count - 1] != id) {
+        sorted[ordered.count++] = id;
+      }
+    }
+    ordered.ids = sorted;
+    ordered.sizes = new int[ordered.count];
+    for (int i = 0; i < count; i++) {
+      ordered.sizes[Arrays.binarySearch(sorted, 0, ordered.count, ids[i])] = sizes[i];
+    }
+    return ordered;
   }
 
   long id(int index) {

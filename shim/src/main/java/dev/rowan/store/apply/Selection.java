@@ -1,5 +1,6 @@
 package dev.rowan.store.apply;
 
+import com.google.common.collect.Ordering;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.base.etcd.EtcdError;
@@ -88,6 +89,11 @@ public final class Selection {
       if (entry != null && id != 0) {
         rows.visit(entry, id);
       }
+    } else if (newest && LeadingKeys.applies(request, plan)) {
+      LeadingKeys leading = new LeadingKeys(request);
+      view.forEachLive(range.from(), range.to(), (entry, _) -> leading.visit(entry));
+      leading.inKeyOrder().forEach(entry -> rows.visit(entry, entry.id()));
+      rows.truncated = true;
     } else if (newest) {
       view.forEachLive(range.from(), range.to(), rows::visit);
     } else {
@@ -134,15 +140,19 @@ public final class Selection {
         truncated = true;
         return false;
       }
-      if (!servedFromIndex && (fits || n == 0)) {
+      n++;
+      if (id == entry.id() && !passes(request, entry.modRevision(), entry.createRevision())) {
+        return true;
+      }
+      boolean kept = fits || refs.heapBytes() == 0;
+      if (kept && !servedFromIndex) {
         refs.add(entry, id);
-      } else if (!servedFromIndex || passes(request, entry.modRevision(), entry.createRevision())) {
+      } else {
         refs.addBytes(bytes);
-        if (servedFromIndex && (fits || n == 0)) {
+        if (kept) {
           fromIndex.add(entry);
         }
       }
-      n++;
       return true;
     }
   }
@@ -204,7 +214,7 @@ public final class Selection {
     return kept;
   }
 
-  private static boolean passes(RangeRequest request, long modRevision, long createRevision) {
+  static boolean passes(RangeRequest request, long modRevision, long createRevision) {
     return within(modRevision, request.getMinModRevision(), request.getMaxModRevision())
         && within(createRevision, request.getMinCreateRevision(), request.getMaxCreateRevision());
   }
@@ -226,9 +236,12 @@ public final class Selection {
           case MOD -> Comparator.comparingLong(KeyValue::getModRevision);
           case UNRECOGNIZED -> throw EtcdError.INVALID_SORT_OPTION.exception();
         };
-    List<KeyValue> sorted = new ArrayList<>(rows);
-    sorted.sort(request.getSortOrder() == SortOrder.DESCEND ? order.reversed() : order);
-    return sorted;
+    // One row beyond the limit shows that there are more.
+    long wanted =
+        request.getLimit() > 0 ? Math.min(request.getLimit(), rows.size()) + 1 : rows.size();
+    return Ordering.from(request.getSortOrder() == SortOrder.DESCEND ? order.reversed() : order)
+        .compound(byBytes(KeyValue::getKey))
+        .leastOf(rows, (int) wanted);
   }
 
   private static Comparator<KeyValue> byBytes(

@@ -15,7 +15,6 @@ import dev.rowan.store.index.KeyEntry;
 import dev.rowan.telemetry.metrics.Registrar;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +49,7 @@ public final class ValueCache {
   private final Cache<Long, KeyValue> newest;
   private final RecentValues recent;
   private final MemoryPool memory;
+  private volatile long newestBytesMax;
 
   /** Creates a cache for a command-line tool, whose responses may use the whole heap. */
   public ValueCache(RevisionLog log, long cacheBytes) {
@@ -72,7 +72,10 @@ public final class ValueCache {
             .build();
     long bytesMax = log.local() ? LOCAL_BYTES_MAX : Long.MAX_VALUE;
     var eviction = newest.policy().eviction().orElseThrow();
-    memory.limitCache(bytes -> eviction.setMaximum(Math.min(bytes, bytesMax)));
+    memory.limitCache(bytes -> {
+      newestBytesMax = Math.min(bytes, bytesMax);
+      eviction.setMaximum(newestBytesMax);
+    });
   }
 
   private static int weight(KeyValue kv) {
@@ -160,20 +163,24 @@ public final class ValueCache {
    *     elements stay null
    */
   public boolean read(long[] ids, @Nullable KeyValue[] found, long bytesMax) throws LogException {
-    return read(ids, found, bytesMax, newest::put);
+    return read(ids, found, bytesMax, Use.LATEST);
   }
 
-  /**
-   * Reads the rows for watch events. The rows are cached only as recent rows, because other
-   * watchers will need them for only a short time.
-   */
-  public boolean readEvents(long[] ids, @Nullable KeyValue[] found, long bytesMax)
-      throws LogException {
-    return read(ids, found, bytesMax, recent::put);
+  /** What a read's rows are for, which determines where they are cached. */
+  public enum Use {
+    LATEST,
+    /** Other watchers will need the rows, but only for a short time. */
+    EVENTS,
+    /** The rows aren't cached, because they would only evict each other and all other rows. */
+    ONCE
   }
 
-  private boolean read(
-      long[] ids, @Nullable KeyValue[] found, long bytesMax, BiConsumer<Long, KeyValue> cache)
+  /** Returns whether the cache of the latest rows has room for this many bytes. */
+  boolean couldHold(long heapBytes) {
+    return heapBytes <= newestBytesMax;
+  }
+
+  public boolean read(long[] ids, @Nullable KeyValue[] found, long bytesMax, Use use)
       throws LogException {
     int[] slots = new int[ids.length];
     long[] missing = new long[ids.length];
@@ -197,7 +204,11 @@ public final class ValueCache {
       if (row != null) {
         KeyValue kv = Change.keyValue(row);
         found[slot] = kv;
-        cache.accept(ids[slot], kv);
+        switch (use) {
+          case LATEST -> newest.put(ids[slot], kv);
+          case EVENTS -> recent.put(ids[slot], kv);
+          case ONCE -> {}
+        }
       }
     }
     return true;

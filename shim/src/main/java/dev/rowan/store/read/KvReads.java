@@ -17,6 +17,7 @@ import dev.rowan.store.access.Authenticator;
 import dev.rowan.store.access.ReadPermit;
 import dev.rowan.store.access.RequestChecks;
 import dev.rowan.store.apply.RangePlan;
+import dev.rowan.store.apply.ReadAhead;
 import dev.rowan.store.apply.ReadView;
 import dev.rowan.store.apply.ResponseRows;
 import dev.rowan.store.apply.RowRefs;
@@ -54,6 +55,7 @@ public record KvReads(
     Authenticator authenticator,
     KeyIndex index,
     ValueCache values,
+    ReadAhead readAhead,
     Consumer<LinearizableRead> gate,
     Readers smallReads,
     Readers largeReads,
@@ -96,9 +98,16 @@ public record KvReads(
         isShort(request) ? find(request, index.view(), new Room(Long.MAX_VALUE, false)) : null;
     int rows = found == null ? Integer.MAX_VALUE : found.selection.refs().count();
     if (found == null || rows > EVENT_LOOP_ROWS_MAX || !respondFromCache(found, permit, reply)) {
+      boolean small = rows <= SMALL_ROWS_MAX;
+      if (found != null && small) {
+        readAhead.expect(found.selection.refs());
+      }
       run(
-          timed -> read(request, found, permit, timed),
-          rows <= SMALL_ROWS_MAX,
+          timed -> {
+            readAhead.fetch();
+            read(request, found, permit, timed);
+          },
+          small,
           request.getKey(),
           call,
           reply);

@@ -104,7 +104,7 @@ final class EventDelivery {
     long bytesMax =
         Math.clamp(store.values().memory().free(Account.EVENTS) / 3, 0, PREVIOUS_BYTES_MAX);
     if (ids.length > PREVIOUS_ROWS_MAX
-        || !store.values().readEvents(ids, rows, bytesMax)
+        || !store.values().read(ids, rows, bytesMax, ValueCache.Use.EVENTS)
         || ValueCache.heapBytes(rows) > bytesMax) {
       return null;
     }
