@@ -14,6 +14,7 @@ import dev.rowan.store.index.KeyIndexView;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -39,7 +40,7 @@ final class FewerQueriesTest {
     RevisionLog log = Endpoint.parse("", directory).open(true);
     store = new SmallStore(log);
     for (int key = KEYS - 1; key >= 0; key--) {
-      store.put("k%02d".formatted(key), "v" + key);
+      store.put(String.format(Locale.ROOT, "k%02d", key), "v" + key);
     }
     RevisionLog observed =
         InterceptedLog.of((method, arguments) -> {
