@@ -17,7 +17,7 @@ import (
 
 var (
 	root     = flag.String("root", ".", "root directory of the Rowan repository")
-	bin      = flag.String("bin", "", "directory containing the etcd, etcdctl, kine, kube-apiserver and load binaries")
+	bin      = flag.String("bin", "", "directory containing the etcd, etcdctl, etcdutl, kine, kube-apiserver, load and breadth binaries")
 	postgres = flag.String("postgres", "", "directory containing the PostgreSQL binaries initdb and postgres")
 	work     = flag.String("work", "", "directory for the servers' data, on the disk under test")
 	rounds   = flag.Int("rounds", 3, "number of rounds; each result is the median over all rounds")
@@ -85,7 +85,7 @@ func main() {
 }
 
 // modes are the mutually exclusive flags that select what is measured.
-var modes = []string{"soak", "cluster", "first-minute", "idle", "large", "quorum", "newcomers", "console", "history", "backup", "instances", "streams", "flood", "small", "restart"}
+var modes = []string{"soak", "cluster", "first-minute", "idle", "large", "quorum", "newcomers", "console", "history", "backup", "instances", "streams", "flood", "small", "restart", "api", "commands"}
 
 // positive lists the flags whose value must be at least 1 if it is given. Most of them default to
 // 0, which means unset.
@@ -109,7 +109,7 @@ func checkFlags() error {
 	if len(chosen) > 1 {
 		return fmt.Errorf("%s are different modes; run one at a time", strings.Join(chosen, " and "))
 	}
-	if flag.NArg() > 0 {
+	if flag.NArg() > 0 && !*wholeAPI {
 		return fmt.Errorf("unexpected argument %q; separate the values of a list with commas", flag.Arg(0))
 	}
 	if _, err := parseCounts(*nodeCounts); err != nil && slices.Contains(chosen, "-cluster") {
@@ -136,8 +136,8 @@ func checkFlags() error {
 	if given := flag.Lookup("clients"); given.Value.String() != given.DefValue && (!*shared || *clients < equals) {
 		return fmt.Errorf("-clients must be at least %d, and needs -instances", equals)
 	}
-	if *secure && *console {
-		return errors.New("-console doesn't support -tls")
+	if *secure && (*console || *commands) {
+		return errors.New("-console and -commands don't support -tls")
 	}
 	if *earlier != "" {
 		if _, err := os.Stat(launcher(*earlier)); err != nil {
@@ -158,6 +158,12 @@ func run() error {
 		if issuer, err = newAuthority(); err != nil {
 			return err
 		}
+	}
+	if *commands {
+		return measureCommands(size)
+	}
+	if *wholeAPI {
+		return measureAPI()
 	}
 	if *minutes > 0 {
 		return soak()

@@ -39,8 +39,9 @@ func memberFlags(name, data, client, peer, cluster string) []string {
 
 // cluster is a set of three running members, all on this machine.
 type cluster struct {
-	folder  string
-	members []*instance
+	folder   string
+	members  []*instance
+	database *instance // set only if the members share one
 }
 
 // measureQuorum compares a three-member Rowan quorum with a three-member etcd cluster, running one
@@ -187,6 +188,9 @@ func (c *cluster) all() *instance {
 func (c *cluster) close() {
 	for _, member := range c.members {
 		member.close()
+	}
+	if c.database != nil {
+		c.database.close()
 	}
 	os.RemoveAll(c.folder)
 }

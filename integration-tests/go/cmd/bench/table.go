@@ -144,7 +144,7 @@ func machine() string {
 		rowan += ", before " + commitOf(*earlier)
 	}
 	kine := ""
-	if *minutes == 0 && !*three && !*keeping && !*console && !*backingUp && !*newcomers && !*smallMachine && !*restart {
+	if *minutes == 0 && !*three && !*keeping && !*console && !*backingUp && !*newcomers && !*smallMachine && !*restart && !*wholeAPI && !*commands {
 		kine = "kine " + module("kine") + ", "
 	}
 	return fmt.Sprintf("Measured %s on %d cores of %s, Linux %s. Rowan %s, etcd %s, %s%s.%s",
