@@ -1,13 +1,18 @@
 package dev.rowan.telemetry.metrics;
 
+import com.google.common.base.Suppliers;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
-import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.Histogram;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The call counters of one gRPC method. Thread-safe. */
@@ -39,7 +44,13 @@ final class MethodCalls {
   private final LongAdder[] ended = new LongAdder[CODES.length];
   private final LongAdder received = new LongAdder();
   private final LongAdder sent = new LongAdder();
-  private final @Nullable DistributionDataPoint duration;
+
+  /** Created by the first call. Most methods are never called, and would double a scrape's size. */
+  private final Supplier<DistributionDataPoint> duration;
+
+  /** The labels for each status code, which are expensive to validate and sort. */
+  private final Supplier<List<Labels>> codeLabels = Suppliers.memoize(this::codeLabels);
+
   private final @Nullable DistributionDataPoint handling;
   private final @Nullable DistributionDataPoint successDurations;
 
@@ -65,7 +76,7 @@ final class MethodCalls {
         };
     unary = method.getType() == MethodType.UNARY;
     Arrays.setAll(ended, code -> new LongAdder());
-    duration = unary ? durations.labelValues(name) : null;
+    duration = Suppliers.memoize(() -> durations.labelValues(name));
     this.handling = handling == null ? null : handling.labelValues(labels);
     this.successDurations = successDurations;
   }
@@ -107,8 +118,8 @@ final class MethodCalls {
 
   void ended(Status.Code code, double seconds) {
     ended[code.value()].increment();
-    if (duration != null) {
-      duration.observe(seconds);
+    if (unary) {
+      duration.get().observe(seconds);
     }
     if (handling != null) {
       handling.observe(seconds);
@@ -140,9 +151,18 @@ final class MethodCalls {
   }
 
   /** Exports the completed calls by status code, including codes that never occurred. */
-  void handled(CounterWithCallback.Callback count) {
+  void handled(CounterSnapshot.Builder counter) {
     for (int code = 0; code < CODES.length; code++) {
-      count.call((double) ended[code].sum(), labels[0], labels[1], labels[2], CODES[code]);
+      counter.dataPoint(
+          CounterDataPointSnapshot.builder()
+              .labels(codeLabels.get().get(code))
+              .value((double) ended[code].sum())
+              .build());
     }
+  }
+
+  private List<Labels> codeLabels() {
+    Labels method = Labels.of(RpcMetrics.LABELS, List.of(labels));
+    return Arrays.stream(CODES).map(code -> method.add("grpc_code", code)).toList();
   }
 }

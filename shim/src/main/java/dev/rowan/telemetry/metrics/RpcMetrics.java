@@ -12,7 +12,9 @@ import io.grpc.Status;
 import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.Histogram;
+import io.prometheus.metrics.model.registry.Collector;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class RpcMetrics implements CallTracers {
   private static final double NANOS_PER_SECOND = 1e9;
 
-  private static final String[] LABELS = {"grpc_type", "grpc_service", "grpc_method"};
+  static final List<String> LABELS = List.of("grpc_type", "grpc_service", "grpc_method");
 
   /**
    * The histogram buckets of {@code grpc_server_handling_seconds}, which are the Go library's
@@ -81,12 +83,16 @@ public final class RpcMetrics implements CallTracers {
     counter(
         "grpc_server_msg_received_total", "Messages received from clients.", MethodCalls::received);
     counter("grpc_server_msg_sent_total", "Messages sent to clients.", MethodCalls::sent);
-    CounterWithCallback.builder()
-        .name("grpc_server_handled_total")
-        .help("Calls completed, by status code.")
-        .labelNames("grpc_type", "grpc_service", "grpc_method", "grpc_code")
-        .callback(count -> methods.values().forEach(method -> method.handled(count)))
-        .register(registry);
+    registry.register((Collector) this::handled);
+  }
+
+  private CounterSnapshot handled() {
+    CounterSnapshot.Builder counter =
+        CounterSnapshot.builder()
+            .name("grpc_server_handled")
+            .help("Calls completed, by status code.");
+    methods.values().forEach(method -> method.handled(counter));
+    return counter.build();
   }
 
   private static Map<String, DistributionDataPoint> dedicatedHistograms(Registrar register) {
@@ -112,7 +118,7 @@ public final class RpcMetrics implements CallTracers {
     CounterWithCallback.builder()
         .name(name)
         .help(help)
-        .labelNames(LABELS)
+        .labelNames(LABELS.toArray(String[]::new))
         .callback(count ->
             methods
                 .values()
@@ -126,7 +132,7 @@ public final class RpcMetrics implements CallTracers {
         Histogram.builder()
             .name("grpc_server_handling_seconds")
             .help("Duration of a call.")
-            .labelNames(LABELS)
+            .labelNames(LABELS.toArray(String[]::new))
             .classicOnly()
             .classicUpperBounds(HANDLING_SECONDS)
             .withoutExemplars()
