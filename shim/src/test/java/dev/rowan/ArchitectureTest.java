@@ -553,6 +553,8 @@ class ArchitectureTest {
         .and()
         .doNotHaveSimpleName("Downloads")
         .and()
+        .doNotHaveSimpleName("Pipeline")
+        .and()
         .doNotHaveSimpleName("AbortableUpload")
         .and()
         .doNotHaveSimpleName("PeerThreads")

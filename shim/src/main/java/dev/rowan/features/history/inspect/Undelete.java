@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.rowan.base.command.CommandException;
 import dev.rowan.base.kubernetes.KubernetesObject;
 import dev.rowan.net.client.LiveSource;
+import dev.rowan.net.client.Pipeline;
 import dev.rowan.proto.etcdserverpb.Compare;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
@@ -151,15 +152,19 @@ public final class Undelete {
             Inspection.Output.TEXT,
             true);
     Set<ByteString> seen = new HashSet<>();
-    new HistoryPages(source, rows, keys)
-        .clampedToHistory(true, notes)
-        .forEach(
-            ValueForm.RAW,
-            row -> {
-              if (seen.add(row.getKv().getKey())) {
-                restore(row.getDeleted() ? beforeDeletion(row) : row);
-              }
-            });
+    try (Pipeline calls = new Pipeline()) {
+      new HistoryPages(source, rows, keys)
+          .clampedToHistory(true, notes)
+          .forEach(
+              ValueForm.RAW,
+              row -> {
+                if (seen.add(row.getKv().getKey())) {
+                  calls.start(
+                      row.getSerializedSize(),
+                      () -> restore(row.getDeleted() ? beforeDeletion(row) : row));
+                }
+              });
+    }
     return !seen.isEmpty();
   }
 
@@ -180,28 +185,39 @@ public final class Undelete {
     return found.getRowsCount() == 0 ? deletion : found.getRows(0);
   }
 
-  private void restore(HistoryRow row) throws CommandException {
+  /** Restores a key, and returns the action that reports it. May be called from any thread. */
+  private Runnable restore(HistoryRow row) throws CommandException {
     KeyValue old = row.getKv();
     KeyValue now = read(old.getKey());
     boolean exists = now.getModRevision() != 0;
     boolean leaseEnded = old.getLease() != 0 && !isAlive(old.getLease());
     if (old.getVersion() == 0) {
-      skip(row, "its value is missing from the history");
+      return skip(row, "its value is missing from the history");
     } else if (exists && now.getValue().equals(old.getValue())) {
-      unchanged++;
+      return () -> unchanged++;
     } else if (exists && !options.consents.contains(Consent.OVERWRITE)) {
-      skip(row, "it has a different value now; --overwrite replaces it");
+      return skip(row, "it has a different value now; --overwrite replaces it");
     } else if (leaseEnded && !options.consents.contains(Consent.WITHOUT_LEASE)) {
-      skip(row, "its lease no longer exists; --without-lease restores it so that it never expires");
-    } else if (writes() && !write(old, leaseEnded ? 0 : old.getLease(), now.getModRevision())) {
-      skip(row, "another client has just written it");
-    } else {
-      changed++;
-      KubernetesObject object = KubernetesObject.of(old.getValue());
-      hasObjects |= object != null && object.encryption() == null;
-
-      print(exists ? "overwrite" : "create", row, ", " + old.getValue().size() + " bytes");
+      return skip(
+          row, "its lease no longer exists; --without-lease restores it so that it never expires");
+    } else if (!writes()) {
+      return () -> restored(row, exists, 0);
     }
+    TxnResponse done = write(old, leaseEnded ? 0 : old.getLease(), now.getModRevision());
+    return done.getSucceeded()
+        ? () -> restored(row, exists, done.getHeader().getRevision())
+        : skip(row, "another client has just written it");
+  }
+
+  private void restored(HistoryRow row, boolean existed, long revision) {
+    changed++;
+    KeyValue old = row.getKv();
+    KubernetesObject object = KubernetesObject.of(old.getValue());
+    hasObjects |= object != null && object.encryption() == null;
+    if (writes() && object != null && object.encryption() != null) {
+      encrypted.add(old.getKey(), revision);
+    }
+    print(existed ? "overwrite" : "create", row, ", " + old.getValue().size() + " bytes");
   }
 
   /** Reads the current state of a key. A missing key is returned with revision 0. */
@@ -227,7 +243,7 @@ public final class Undelete {
   }
 
   /** Writes a key if its mod revision is still the given one (0 for a missing key). */
-  private boolean write(KeyValue old, long leaseId, long modRevision) throws CommandException {
+  private TxnResponse write(KeyValue old, long leaseId, long modRevision) throws CommandException {
     PutRequest.Builder put =
         PutRequest.newBuilder().setKey(old.getKey()).setValue(old.getValue()).setLease(leaseId);
     TxnRequest txn =
@@ -240,12 +256,7 @@ public final class Undelete {
             .addSuccess(RequestOp.newBuilder().setRequestPut(put))
             .build();
     try {
-      TxnResponse done = source.server().call(channel -> kv(channel).txn(txn));
-      KubernetesObject object = KubernetesObject.of(old.getValue());
-      if (done.getSucceeded() && object != null && object.encryption() != null) {
-        encrypted.add(old.getKey(), done.getHeader().getRevision());
-      }
-      return done.getSucceeded();
+      return source.server().call(channel -> kv(channel).txn(txn));
     } catch (StatusRuntimeException e) {
       String doing = "writing " + VisibleText.of(old.getKey().toStringUtf8());
       // The cause is dropped on purpose. Otherwise KeySearch would recognize a permission error,
@@ -258,9 +269,11 @@ public final class Undelete {
     return KVGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
   }
 
-  private void skip(HistoryRow row, String reason) {
-    skipped++;
-    print("skip", row, ": " + reason);
+  private Runnable skip(HistoryRow row, String reason) {
+    return () -> {
+      skipped++;
+      print("skip", row, ": " + reason);
+    };
   }
 
   private void print(String action, HistoryRow row, String detail) {
