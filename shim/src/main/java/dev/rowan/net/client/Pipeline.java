@@ -1,5 +1,7 @@
 package dev.rowan.net.client;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.rowan.base.command.CommandException;
@@ -48,10 +50,11 @@ public final class Pipeline implements AutoCloseable {
     Running oldest = running.remove();
     runningBytes -= oldest.bytes;
     try {
-      Uninterruptibles.getUninterruptibly(oldest.result).run();
+      requireNonNull(Uninterruptibles.getUninterruptibly(oldest.result)).run();
     } catch (ExecutionException e) {
-      Throwables.throwIfInstanceOf(e.getCause(), CommandException.class);
-      Throwables.throwIfUnchecked(e.getCause());
+      Throwable cause = requireNonNull(e.getCause());
+      Throwables.throwIfInstanceOf(cause, CommandException.class);
+      Throwables.throwIfUnchecked(cause);
       throw new IllegalStateException(e);
     }
   }
