@@ -2,6 +2,7 @@ package dev.rowan.it.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.base.Stopwatch;
 import com.google.common.util.concurrent.Futures;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
@@ -21,6 +22,7 @@ import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -43,7 +45,9 @@ final class DistantRenewalsIT {
 
     try (var link = TcpProxy.to(postgres.port(), Route.withRoundTrip(ROUND_TRIP));
         Server server = Rowan.over(near.replace(":" + postgres.port(), ":" + link.port()))) {
-      assertRenewalsShareCommits(server, server);
+      double before = commits(server);
+      renewAll(server);
+      assertThat(commits(server) - before).isBetween(1.0, LEASES / 5.0);
     }
   }
 
@@ -60,9 +64,17 @@ final class DistantRenewalsIT {
         first.process().awaitReady();
         second.process().awaitReady();
         grantAll(first);
-        boolean firstLeads = Scrape.of(first.port()).value("etcd_server_is_leader") == 1;
+        Server leader = Server.leader(List.of(first, second));
+        Server follower = Server.follower(List.of(first, second));
+        double before = commits(leader);
+        Stopwatch took = Stopwatch.createStarted();
 
-        assertRenewalsShareCommits(firstLeads ? second : first, firstLeads ? first : second);
+        renewAll(follower);
+
+        assertThat(took.elapsed())
+            .as("one at a time, each renewal would need two round trips")
+            .isLessThan(ROUND_TRIP.multipliedBy(LEASES));
+        assertThat(commits(leader)).as("the leader renews in memory").isEqualTo(before);
       }
     }
   }
@@ -86,11 +98,9 @@ final class DistantRenewalsIT {
     }
   }
 
-  private static void assertRenewalsShareCommits(Server called, Server committing) {
+  private static void renewAll(Server called) {
     try (Client client = called.client();
         LeaseSession renewals = client.keepAlive()) {
-      double before = commits(committing);
-
       LongStream.rangeClosed(1, LEASES).forEach(renewals::renew);
 
       for (long id = 1; id <= LEASES; id++) {
@@ -98,7 +108,6 @@ final class DistantRenewalsIT {
         assertThat(answer.message().getID()).isEqualTo(id);
         assertThat(answer.message().getTTL()).isEqualTo(600);
       }
-      assertThat(commits(committing) - before).isBetween(1.0, LEASES / 5.0);
     }
   }
 
