@@ -3,6 +3,7 @@ package dev.rowan.it.upgrade;
 import static dev.rowan.it.upgrade.Version.RELEASED;
 import static dev.rowan.it.upgrade.Version.TODAY;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.InstanceRow;
@@ -69,10 +70,17 @@ final class InstancesUpgradeIT {
 
     try (DatabaseLog log = Endpoint.parse(endpoint, Server.newDirectory("old")).open(true)) {
       for (Member instance : List.of(a, b)) {
-        var _ = ((SharedLog) log).announce(new InstanceRow(1, 1, "old", List.of()));
+        InstanceRow old = new InstanceRow(1, 1, "old", List.of());
+        var _ = ((SharedLog) log).announce(old);
         if (instance.equals(b)) {
           b.start(TODAY);
         }
+        // Like a running instance, the old one keeps its row from expiring.
+        await()
+            .until(() -> {
+              var _ = ((SharedLog) log).announce(old);
+              return !instance.process().isAlive();
+            });
 
         assertThat(instance.process().awaitExit()).isEqualTo(1);
         assertThat(instance.process().log()).contains("runs a version of Rowan that is too old");

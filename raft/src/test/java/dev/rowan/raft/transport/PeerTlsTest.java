@@ -86,7 +86,9 @@ class PeerTlsTest {
     X509Bundle theirs = authority();
     PeerTls good = tls("member", ours, ours, "127.0.0.1");
     PeerTls stranger = tls("stranger", theirs, ours, "127.0.0.1");
-    try (Cluster cluster = new Cluster(directory, RaftConfig.Limits.DEFAULT, good).begin(2)) {
+    // A connection that stays silent for three elections is replaced, even during a large call.
+    try (Cluster cluster =
+        new Cluster(directory, RaftConfig.Limits.DEFAULT, good).longElections().begin(2)) {
       ByteString request = ByteString.copyFrom(new byte[4 << 20]);
       assertThat(Cluster.get(cluster.member(1).call(2, request, Cluster.PATIENCE)).equals(request))
           .isTrue();
