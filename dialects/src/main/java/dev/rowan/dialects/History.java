@@ -3,6 +3,7 @@ package dev.rowan.dialects;
 import com.google.protobuf.ByteString;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -94,12 +95,90 @@ public interface History {
    *     state of the retained keys, and every later change
    * @param bytes the total size of keys and values
    * @param excluded the prefixes of keys that aren't retained
+   * @param gaps the keys whose history starts after {@code completeFrom}
    */
-  record State(long completeFrom, long bytes, List<ByteString> excluded) {
+  record State(long completeFrom, long bytes, List<ByteString> excluded, List<Gap> gaps) {
     public State {
       excluded = List.copyOf(excluded);
+      gaps = List.copyOf(gaps);
+    }
+
+    public State(long completeFrom, long bytes, List<ByteString> excluded) {
+      this(completeFrom, bytes, excluded, List.of());
+    }
+
+    /** Returns the revision from which no cluster has lost changes against the operator's will. */
+    public long unshortenedFrom() {
+      return gaps.stream()
+          .filter(gap -> gap.kind == Gap.Kind.SHORTENED)
+          .mapToLong(Gap::until)
+          .reduce(completeFrom, Math::max);
     }
   }
+
+  /**
+   * A later start of the history for some keys.
+   *
+   * @param until the revision from which their history is complete
+   */
+  record Gap(Kind kind, ByteString prefix, long until) {
+    /** Why rows are missing. The names are stored. */
+    public enum Kind {
+      /** The prefix was excluded or erased, so a read of a wider range leaves its keys out. */
+      OMITTED,
+      /** Like {@link #OMITTED}, but only for the one key that equals the prefix. */
+      OMITTED_KEY,
+      /** The prefix's rows were deleted to make room, so a read of a wider range is refused. */
+      SHORTENED
+    }
+
+    /** Returns whether a prefix can be excluded or have a gap, because it is a line of text. */
+    public static boolean isNameable(ByteString prefix) {
+      return !prefix.isEmpty()
+          && prefix.isValidUtf8()
+          && prefix.toStringUtf8().chars().noneMatch(Character::isISOControl);
+    }
+
+    public Keys keys() {
+      return kind == Kind.OMITTED_KEY
+          ? new Keys(prefix, new Cursor(0, prefix).nextKey(), ByteString.EMPTY)
+          : Keys.under(prefix);
+    }
+  }
+
+  /**
+   * Records that prefixes are excluded. This must precede a {@link #move} that drops their rows,
+   * and has the same rule for threads.
+   */
+  void exclude(Collection<ByteString> prefixes) throws LogException;
+
+  /**
+   * Records a gap, and then deletes rows that lie within it. This has the same rule for threads as
+   * {@link #expire}.
+   *
+   * @param ids at most {@link #ROWS_MAX}, and possibly none
+   */
+  void delete(Gap gap, long[] ids) throws LogException;
+
+  /**
+   * As many rows as one call of {@link #delete} can take.
+   *
+   * @param lastEnd their highest end revision
+   */
+  @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
+  record Ended(long[] ids, long lastEnd) {}
+
+  /** Finds the rows of some keys with the lowest end revisions, from the given one on. */
+  Ended oldest(Keys keys, long fromEnd) throws LogException;
+
+  /** Finds any rows that lie within a gap. */
+  Ended within(Gap gap) throws LogException;
+
+  /** Returns the size of the rows of some keys, by reading each row's size. */
+  long bytes(Keys keys) throws LogException;
+
+  /** Returns the lowest key that has a row and isn't below the given one, if any. */
+  @Nullable ByteString firstKey(ByteString from) throws LogException;
 
   /**
    * The keys that a read selects.
@@ -109,7 +188,14 @@ public interface History {
    * @param containing a byte sequence that each key must contain; empty to select all keys in the
    *     range
    */
-  record Keys(ByteString from, @Nullable ByteString to, ByteString containing) {}
+  record Keys(ByteString from, @Nullable ByteString to, ByteString containing) {
+    /** Selects all keys under a prefix whose last byte is below 0xff, as in all text. */
+    public static Keys under(ByteString prefix) {
+      byte[] end = prefix.toByteArray();
+      end[end.length - 1]++;
+      return new Keys(prefix, ByteString.copyFrom(end), ByteString.EMPTY);
+    }
+  }
 
   /** The position of a row, both in id order and in key order. */
   record Cursor(long id, ByteString key) {

@@ -41,7 +41,7 @@ public final class KineTable implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(KineTable.class);
 
   /** A read fails if the server sends nothing for this long. */
-  private static final int READ_TIMEOUT_MILLIS = 10 * 60 * 1000;
+  static final int READ_TIMEOUT_MILLIS = 10 * 60 * 1000;
 
   /**
    * Makes a transaction read from one snapshot. PostgreSQL, MariaDB and MySQL all accept this
@@ -56,8 +56,8 @@ public final class KineTable implements AutoCloseable {
   /** A query ends with the row at which its values reach this size. */
   private static final long FETCH_BYTES = Memory.chunkBytes(8 << 20);
 
-  private static final ByteString COMPACT_KEY = ByteString.copyFromUtf8(KineQueries.COMPACT_KEY);
-  private static final ByteString APISERVER_COMPACT_KEY =
+  static final ByteString COMPACT_KEY = ByteString.copyFromUtf8(KineQueries.COMPACT_KEY);
+  static final ByteString APISERVER_COMPACT_KEY =
       ByteString.copyFromUtf8("compact_rev_key_apiserver");
 
   /**
@@ -135,8 +135,7 @@ public final class KineTable implements AutoCloseable {
     return open(connection, sql, name, errors, () -> connection.setAutoCommit(false));
   }
 
-  private static Connection connect(DataSource source, String name, Errors errors)
-      throws LogException {
+  static Connection connect(DataSource source, String name, Errors errors) throws LogException {
     try {
       return source.getConnection();
     } catch (SQLException e) {

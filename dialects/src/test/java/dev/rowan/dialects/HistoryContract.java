@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.dialects.History.Gap.Kind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -226,7 +227,7 @@ public interface HistoryContract extends LogFixture {
   }
 
   @Test
-  default void historyRestartsWhenExclusionIsRemoved() throws LogException {
+  default void removedExclusionLeavesAGapForItsPrefixAlone() throws LogException {
     appendAll();
     List<ByteString> some = List.of(bytes("a"), bytes("bc"));
     List<ByteString> more = List.of(bytes("b"), bytes("a"), bytes("ö"));
@@ -234,7 +235,29 @@ public interface HistoryContract extends LogFixture {
 
     assertThat(log().keepHistory(some).state()).isEqualTo(new History.State(1, 3, some));
     assertThat(log().keepHistory(more).state()).isEqualTo(new History.State(1, 3, more));
-    assertThat(log().keepHistory(some).state()).isEqualTo(new History.State(8, 3, some));
+    List<History.Gap> gaps =
+        List.of(
+            new History.Gap(Kind.OMITTED, bytes("b"), 8),
+            new History.Gap(Kind.OMITTED, bytes("ö"), 8));
+    assertThat(log().keepHistory(some).state()).isEqualTo(new History.State(1, 3, some, gaps));
+  }
+
+  @Test
+  default void oldestRowsOfOnePrefixAreDeletedAndLeaveAGap() throws LogException {
+    History history = moveAll();
+    History.Keys keys = History.Keys.under(bytes("a"));
+    History.Gap gap = new History.Gap(Kind.SHORTENED, bytes("a"), 7);
+    assertThat(history.firstKey(FIRST)).isEqualTo(bytes("a"));
+    assertThat(history.firstKey(bytes("aa"))).isEqualTo(bytes("b"));
+    assertThat(history.firstKey(bytes("c"))).isNull();
+    assertThat(history.bytes(keys)).isEqualTo(7);
+    assertThat(history.oldest(keys, 5).ids()).containsExactly(ids(4, 7));
+    assertThat(history.within(gap).ids()).containsExactlyInAnyOrder(ids(2, 4));
+
+    history.delete(gap, ids(2, 4));
+
+    assertThat(changes(history)).containsExactly(bare(7), bare(6), bare(3));
+    assertThat(history.state()).isEqualTo(new History.State(1, 5, List.of(), List.of(gap)));
   }
 
   /**

@@ -8,6 +8,7 @@ import dev.rowan.dialects.endpoint.Endpoint;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
@@ -93,6 +94,73 @@ public abstract class KineTableContract {
 
     assertThat(rows)
         .containsExactly(live(3, "/b", 3, 1, 3600), live(4, "/a", 2, 2, 0), compactKey(7, "6", 41));
+  }
+
+  @Test
+  void replacedTableKeepsItsFormerRowsAndContinuesAboveTheNewOnes() throws Exception {
+    execute(table());
+    change(2, "/old", 1, 0, 0, 0);
+    List<LogRow> written =
+        List.of(live(3, "/b", 3, 1, 3600), live(4, "/a", 2, 2, 0), compactKey(7, "6", 41));
+
+    try (KineWriter writer = KineWriter.begin(endpoint().accessKine(), "kine_kept")) {
+      for (LogRow row : written) {
+        writer.add(row);
+      }
+      writer.finish(5_000_000_000L);
+    }
+
+    assertThat(rows()).isEqualTo(written);
+    assertThat(number("SELECT id FROM kine_kept WHERE name = '/old'")).isEqualTo(2);
+    assertThat(number("SELECT prev_revision FROM kine WHERE name = 'compact_rev_key'"))
+        .isEqualTo(5_000_000_000L);
+    execute("INSERT INTO kine (name, prev_revision) VALUES ('/next', 0)");
+    assertThat(number("SELECT max(id) FROM kine")).isEqualTo(5_000_000_002L);
+  }
+
+  @Test
+  void unfinishedReplacementLeavesTheTableUnchanged() throws Exception {
+    execute(table());
+    change(2, "/old", 1, 0, 0, 0);
+
+    try (KineWriter writer = KineWriter.begin(endpoint().accessKine(), "kine_kept")) {
+      for (int id = 3; id < 600; id++) {
+        writer.add(live(id, "/" + id, id, 1, 0));
+      }
+    }
+
+    assertThat(rows()).containsExactly(live(2, "/old", 2, 1, 0));
+  }
+
+  /** kine relies on this index to reject the second of two concurrent writes to a key. */
+  @Test
+  void missingTableIsCreatedWithItsUniqueIndex() throws Exception {
+    try (KineWriter writer = KineWriter.begin(endpoint().accessKine(), null)) {
+      writer.add(live(3, "/a", 3, 1, 0));
+      writer.finish(3);
+    }
+
+    assertThat(rows()).containsExactly(live(3, "/a", 3, 1, 0));
+    String update = "INSERT INTO kine (name, prev_revision) VALUES ('/a', 3)";
+    execute(update);
+    assertThatThrownBy(() -> execute(update)).isInstanceOf(SQLException.class);
+  }
+
+  private List<LogRow> rows() throws LogException {
+    List<LogRow> rows = new ArrayList<>();
+    try (KineTable kine = endpoint().openKine()) {
+      kine.rows(rows::add);
+    }
+    return rows;
+  }
+
+  private long number(String query) throws SQLException {
+    try (Connection connection = connect();
+        Statement statement = connection.createStatement();
+        ResultSet result = statement.executeQuery(query)) {
+      assertThat(result.next()).isTrue();
+      return result.getLong(1);
+    }
   }
 
   @Test

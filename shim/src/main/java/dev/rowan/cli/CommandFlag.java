@@ -5,12 +5,15 @@ import static dev.rowan.cli.Subcommand.BUMP;
 import static dev.rowan.cli.Subcommand.CONSOLE;
 import static dev.rowan.cli.Subcommand.COPY;
 import static dev.rowan.cli.Subcommand.DELETED;
+import static dev.rowan.cli.Subcommand.ERASE;
 import static dev.rowan.cli.Subcommand.EXPORT;
 import static dev.rowan.cli.Subcommand.HISTORY;
 import static dev.rowan.cli.Subcommand.IMPORT;
+import static dev.rowan.cli.Subcommand.LIMIT;
 import static dev.rowan.cli.Subcommand.RESTORE;
 import static dev.rowan.cli.Subcommand.SHOW;
 import static dev.rowan.cli.Subcommand.SWITCH;
+import static dev.rowan.cli.Subcommand.SYNC;
 import static dev.rowan.cli.Subcommand.UNDELETE;
 
 import com.google.common.collect.ImmutableSet;
@@ -32,8 +35,38 @@ import org.jspecify.annotations.Nullable;
  */
 enum CommandFlag {
   FROM("from <SOURCE>", "The etcd or kine data to import, in one of the forms above.", IMPORT),
-  WRITE("write", "Restore the keys. Without this flag, the command only lists them.", UNDELETE),
-  AT("at <time>", "Use the state at this point in time.", SHOW, UNDELETE, RESTORE, EXPORT, COPY),
+  WRITE(
+      "write",
+      "Make the changes. Without this flag, the command only describes them.",
+      UNDELETE,
+      SYNC,
+      ERASE),
+  REMOVE("remove", "Remove the limit of PREFIX.", LIMIT),
+  AT(
+      "at <time>",
+      "Use the state at this point in time.",
+      SHOW,
+      UNDELETE,
+      SYNC,
+      RESTORE,
+      EXPORT,
+      COPY),
+  SOURCE("from <SOURCE>", "The source, in one of the forms above.", SYNC),
+  FROM_PREFIX("from-prefix <text>", "The source's prefix, if it differs from PREFIX.", SYNC),
+  FROM_CACERT("from-cacert <path>", "CA certificates for verifying the server in --from.", SYNC),
+  FROM_CERT("from-cert <path>", "Client certificate for that server.", SYNC),
+  FROM_KEY("from-key <path>", "Private key of that certificate.", SYNC),
+  FROM_USER("from-user <name:password>", "User for logging in to that server.", SYNC),
+  QUIET_FOR(
+      "observe <duration>",
+      "How long to watch for clients that still write under PREFIX. Default: 12s.",
+      SYNC),
+  UNDO_DIR(
+      "undo-dir <path>",
+      "Where to save PREFIX first, unless the history can undo the changes. Default: here.",
+      SYNC),
+  ONE_PREFIX(
+      "prefix <text>", "Export only the keys under this prefix, which ends with a slash.", EXPORT),
   SINCE(
       "since <time>",
       "Only deletions or changes after this point in time. Default: all that are known.",
@@ -161,6 +194,7 @@ enum CommandFlag {
       "mark-compacted",
       "Accepted as in etcdutl. A restore that raises the revision always compacts.",
       RESTORE),
+  IF_EMPTY("if-empty", "Succeed without a change if the store already exists.", RESTORE),
   SKIP_HASH_CHECK(
       "skip-hash-check",
       "Restore a file without a checksum, such as a copy of etcd's member/snap/db.",
@@ -183,16 +217,37 @@ enum CommandFlag {
     private static final Subcommand[] READERS = {HISTORY, SHOW, DELETED};
     private static final Subcommand[] NAMED_KEYS = {HISTORY, SHOW, DELETED, UNDELETE};
     private static final Subcommand[] CLIENTS = {
-      Subcommand.STATUS, HISTORY, SHOW, DELETED, UNDELETE, CONSOLE, SWITCH
+      Subcommand.STATUS,
+      HISTORY,
+      SHOW,
+      DELETED,
+      UNDELETE,
+      SYNC,
+      LIMIT,
+      ERASE,
+      CONSOLE,
+      SWITCH,
+      EXPORT
     };
     private static final Subcommand[] CONNECTIONS = {
-      Subcommand.STATUS, HISTORY, SHOW, DELETED, UNDELETE, CONSOLE, IMPORT, SWITCH
+      Subcommand.STATUS,
+      HISTORY,
+      SHOW,
+      DELETED,
+      UNDELETE,
+      SYNC,
+      LIMIT,
+      ERASE,
+      CONSOLE,
+      IMPORT,
+      SWITCH,
+      EXPORT
     };
     private static final Subcommand[] DATABASES = {
       HISTORY, SHOW, DELETED, RESTORE, BUMP, IMPORT, EXPORT
     };
     private static final Subcommand[] TRANSFERS = {RESTORE, BUMP, IMPORT, EXPORT};
-    private static final Subcommand[] ARCHIVES = {BACKUP, RESTORE, EXPORT};
+    private static final Subcommand[] ARCHIVES = {BACKUP, SYNC, RESTORE, EXPORT};
   }
 
   /** The flag's name, without the leading dashes. */

@@ -7,11 +7,9 @@ import java.util.List;
 final class Help {
   private static final String USAGE =
       """
-      Usage: rowan [flags]
-             rowan COMMAND [flags]
+      Usage: rowan [COMMAND] [flags]
 
-      Serves the etcd v3 API from a SQLite file, a SQL database or a quorum. Without flags, it
-      serves http://127.0.0.1:2379, and keeps its data in default.rowan.
+      Without a command, it serves etcd's API on 127.0.0.1:2379, with data in default.rowan.
       """;
 
   private Help() {}
@@ -23,10 +21,7 @@ final class Help {
       text.append("  %-21s %s\n".formatted(command + " " + command.usage, command.summary));
     }
     return text.append(
-            """
-
-            rowan help flags lists the server's flags, and rowan help COMMAND those of a command.
-            """)
+            "rowan help flags lists the server's flags, and rowan help COMMAND those of a command.\n")
         .toString();
   }
 

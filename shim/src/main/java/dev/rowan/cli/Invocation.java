@@ -4,6 +4,7 @@ import dev.rowan.base.command.CommandException;
 import dev.rowan.base.command.ProgressBar;
 import dev.rowan.cli.status.StatusCommand;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.features.backup.prefix.PrefixSync;
 import dev.rowan.features.backup.snapshot.Export;
 import dev.rowan.features.backup.snapshot.Restore;
 import dev.rowan.features.backup.snapshot.RestoreReport;
@@ -111,6 +112,9 @@ public sealed interface Invocation {
 
   /** Restores deleted keys and exits. */
   record UndeleteJob(Undelete.Request request) implements Invocation {}
+
+  /** Makes a prefix equal to a source and exits. */
+  record Sync(PrefixSync.Request request) implements Invocation {}
 
   /** Serves the console of a remote store on a local port. Port 0 selects a free port. */
   record ServeConsole(List<LiveSource> servers, int port) implements Invocation {}

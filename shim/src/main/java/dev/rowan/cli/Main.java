@@ -4,6 +4,7 @@ import dev.rowan.base.command.CommandException;
 import dev.rowan.base.command.ProgressBar;
 import dev.rowan.cli.status.RemoteConsole;
 import dev.rowan.cli.status.StatusCommand;
+import dev.rowan.features.backup.prefix.PrefixSync;
 import dev.rowan.features.history.inspect.Inspection;
 import dev.rowan.features.history.inspect.Inspector;
 import dev.rowan.features.history.inspect.StandardOutput;
@@ -91,6 +92,14 @@ public final class Main {
                 note -> err.println("rowan: " + note));
         case Invocation.UndeleteJob(Undelete.Request keys) ->
             Undelete.run(keys, text -> print(text, out), note -> err.println("rowan: " + note));
+        case Invocation.Sync(PrefixSync.Request sync) ->
+            PrefixSync.run(
+                sync,
+                text -> {
+                  progress.end();
+                  print(text, out);
+                },
+                progress);
         case Invocation.ServeConsole console ->
             RemoteConsole.serve(
                 console.servers(),

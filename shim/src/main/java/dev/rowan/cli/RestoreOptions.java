@@ -1,5 +1,7 @@
 package dev.rowan.cli;
 
+import dev.rowan.base.command.CommandException;
+import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.features.backup.archive.ArchiveConfig;
 import dev.rowan.features.backup.archive.ArchiveRestore;
@@ -62,6 +64,27 @@ final class RestoreOptions {
   private RestoreOptions() {}
 
   static Invocation parse(Arguments given, Map<String, String> env) throws UsageException {
+    Invocation.Job restore = restore(given, env);
+    if (!CommandFlag.IF_EMPTY.isOn(given)) {
+      return restore;
+    }
+    return (Invocation.Job)
+        progress -> {
+          try {
+            return restore.run(progress);
+          } catch (CommandException e) {
+            if (e.getCause() instanceof LogException.Conflict conflict) {
+              return "nothing was restored, because the store isn't empty: "
+                  + conflict.getMessage()
+                  + "\n";
+            }
+            throw e;
+          }
+        };
+  }
+
+  private static Invocation.Job restore(Arguments given, Map<String, String> env)
+      throws UsageException {
     if (given.others().isEmpty()) {
       throw new UsageException("restore needs the path of a snapshot, or the URL of an archive");
     }

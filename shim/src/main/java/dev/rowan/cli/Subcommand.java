@@ -32,6 +32,21 @@ enum Subcommand {
       "Restore deleted keys with their original values.",
       UndeleteOptions.HELP,
       UndeleteOptions::parse),
+  SYNC(
+      "PREFIX",
+      "Restore or move one cluster's keys in a running store.",
+      SyncOptions.HELP,
+      SyncOptions::parse),
+  LIMIT(
+      "[PREFIX SIZE]",
+      "List, set or remove the size limits of prefixes.",
+      LimitCommand.HELP,
+      LimitCommand::parse),
+  ERASE(
+      "PREFIX",
+      "Erase the past values of keys from the history.",
+      EraseCommand.HELP,
+      EraseCommand::parse),
   CONSOLE(
       "",
       "Show a running store and its history in a browser.",

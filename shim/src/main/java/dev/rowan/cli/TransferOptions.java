@@ -1,13 +1,18 @@
 package dev.rowan.cli;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.HostPort;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.dialects.endpoint.KineEndpoint;
 import dev.rowan.features.backup.archive.ArchiveConfig;
 import dev.rowan.features.backup.archive.ArchiveRestore;
+import dev.rowan.features.backup.prefix.OpenSource;
+import dev.rowan.features.backup.prefix.PrefixSource;
 import dev.rowan.features.backup.snapshot.RestoreSource;
 import dev.rowan.features.backup.snapshot.RevisionBump;
+import dev.rowan.features.backup.transfer.KineExport;
 import dev.rowan.net.client.LiveSource;
 import dev.rowan.net.grpc.UnixSockets;
 import dev.rowan.proto.rowanpb.Moment;
@@ -23,8 +28,10 @@ import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Parses the command lines of {@code rowan copy}, {@code rowan import} and {@code rowan export}.
@@ -37,7 +44,7 @@ final class TransferOptions {
    */
   private static final String USER_VARIABLE = "ROWAN_IMPORT_USER";
 
-  private static final String KINE = "kine:";
+  static final String KINE = "kine:";
 
   /** The server's flags that locate the store. */
   private static final Set<Flag> STORE = Set.of(Flag.ENDPOINT, Flag.DATA_DIR, Flag.NAME);
@@ -61,6 +68,9 @@ final class TransferOptions {
 
       Stop Rowan before you copy a SQLite file. PostgreSQL, MariaDB and MySQL may be in use: later
       writes are not copied.
+
+      With kine: before TO, Rowan writes the current keys into kine's table, and keeps that table's
+      former rows in another one. Stop Rowan and kine first.
 
       --at needs --history-retention on the server, and leaves out earlier revisions. Restart clients
       that remember revisions, or use rowan export --at and rowan restore.
@@ -95,6 +105,9 @@ final class TransferOptions {
 
       With --backup-url, it exports an archive instead. --at needs an archive or --history-retention
       on the server, and leaves out earlier revisions.
+
+      With --prefix, it exports the current keys of one cluster, for rowan sync or rowan restore. It
+      reads them from the running servers in --endpoints, or from the archive in --backup-url.
       """;
 
   private TransferOptions() {}
@@ -105,6 +118,13 @@ final class TransferOptions {
       throw new UsageException("copy needs two databases: rowan copy FROM TO");
     }
     Endpoint from = endpoint("copy: FROM", databases.getFirst(), env);
+    if (databases.getLast().startsWith(KINE)) {
+      if (CommandFlag.AT.isIn(given)) {
+        throw new UsageException("--at can't be used with kine, which would reuse revisions");
+      }
+      Endpoint kine = kine("copy: TO", databases.getLast(), env);
+      return (Invocation.Job) progress -> KineExport.write(from, kine, progress);
+    }
     Endpoint to = endpoint("copy: TO", databases.getLast(), env);
     if (from.equals(to)) {
       throw new UsageException("copy: FROM and TO are the same");
@@ -120,8 +140,7 @@ final class TransferOptions {
           "import needs --from: the URL of an etcd server, kine:ENDPOINT, or the path of "
               + "a snapshot or of etcd's data directory");
     }
-    boolean live =
-        from.startsWith("http://") || from.startsWith("https://") || UnixSockets.isUrl(from);
+    boolean live = isServer(from);
     checkFlags(given, live, from.startsWith(KINE));
     Flags store = Flags.readSubset(STORE, given, env);
     Endpoint to = Options.endpoint(store);
@@ -132,12 +151,7 @@ final class TransferOptions {
       return new Invocation.KineImportJob(KineEndpoint.of(store.get(Flag.ENDPOINT).text(), to), to);
     }
     if (from.startsWith(KINE)) {
-      return new Invocation.KineImportJob(
-          endpoint(
-              "--from",
-              from.substring(KINE.length()),
-              (url, dir) -> KineEndpoint.parse(url, dir, env)),
-          to);
+      return new Invocation.KineImportJob(kine("--from", from, env), to);
     }
     if (from.contains("://")) {
       throw new UsageException(
@@ -154,6 +168,16 @@ final class TransferOptions {
             RevisionBump.NONE),
         to,
         null);
+  }
+
+  static boolean isServer(String from) {
+    return from.startsWith("http://") || from.startsWith("https://") || UnixSockets.isUrl(from);
+  }
+
+  /** Parses the URL of kine's database, after its prefix {@value #KINE}. */
+  static Endpoint kine(String label, String text, Map<String, String> env) throws UsageException {
+    return endpoint(
+        label, text.substring(KINE.length()), (url, dir) -> KineEndpoint.parse(url, dir, env));
   }
 
   /** Rejects flags that apply only to a different kind of source. */
@@ -183,19 +207,41 @@ final class TransferOptions {
     // An archive is exported only if --backup-url is given as a flag. ETCD_BACKUP_URL is ignored,
     // because the command may have inherited it from the server's environment.
     FlagValue url = given.flags().get(Flag.BACKUP_URL.key());
+    String prefix = CommandFlag.ONE_PREFIX.text(given);
     if (url == null) {
       ArchiveOptions.rejectAccess(given, "--backup-url");
+    }
+    for (CommandFlag flag : RemoteOptions.FLAGS) {
+      if (flag.isIn(given) && (prefix == null || url != null)) {
+        throw new UsageException(
+            flag
+                + " needs --prefix, without --backup-url. For a whole running store, use etcdctl snapshot save");
+      }
+    }
+    if (url == null && prefix == null) {
       return new Invocation.ExportJob(
           Options.endpoint(Flags.readSubset(STORE, given, env)), file, at);
     }
     for (Flag flag : STORE) {
       if (given.flags().containsKey(flag.key())) {
-        throw url.error(
-            " and " + flag.dashed() + " cannot be used together: both specify the source");
+        throw url == null
+            ? new UsageException(
+                "--prefix reads a running store, so use --endpoints instead of " + flag.dashed())
+            : url.error(
+                " and " + flag.dashed() + " cannot be used together: both specify the source");
       }
     }
-    ArchiveConfig from = ArchiveOptions.archive(url, given, env);
-    return (Invocation.Job) progress -> ArchiveRestore.export(from, at, file, progress);
+    ArchiveConfig archive = url == null ? null : ArchiveOptions.archive(url, given, env);
+    if (prefix == null) {
+      return (Invocation.Job)
+          progress -> ArchiveRestore.export(requireNonNull(archive), at, file, progress);
+    }
+    ByteString keys = SyncOptions.prefix("--prefix", prefix);
+    PrefixSource from =
+        archive == null
+            ? new PrefixSource.Server(RemoteOptions.servers(given, env), at)
+            : new PrefixSource.Archive(archive, at);
+    return (Invocation.Job) progress -> OpenSource.export(from, keys, file, progress);
   }
 
   private static Endpoint endpoint(String label, String url, Map<String, String> env)
@@ -234,23 +280,34 @@ final class TransferOptions {
 
   private static LiveSource source(String from, Arguments given, Map<String, String> env)
       throws UsageException {
+    String user = CommandFlag.USER.text(given);
+    return server(
+        from,
+        given,
+        new TlsFlags(CommandFlag.CACERT, CommandFlag.CERT, CommandFlag.KEY),
+        user == null ? env.get(USER_VARIABLE) : user,
+        Objects.requireNonNullElse(CommandFlag.PREFIX.text(given), ""));
+  }
 
-    if (CommandFlag.CERT.isIn(given) != CommandFlag.KEY.isIn(given)) {
-      throw new UsageException("--cert and --key must be used together");
+  /** The flags with the TLS files for the server in --from. */
+  record TlsFlags(CommandFlag caCert, CommandFlag cert, CommandFlag key) {}
+
+  static LiveSource server(
+      String from, Arguments given, TlsFlags tls, @Nullable String user, String prefix)
+      throws UsageException {
+    if (tls.cert.isIn(given) != tls.key.isIn(given)) {
+      throw new UsageException(tls.cert + " and " + tls.key + " must be used together");
     }
     URI uri = UnixSockets.isUrl(from) ? URI.create(from) : url(from);
-    if (uri.getScheme().equals("http")
-        && (CommandFlag.CACERT.isIn(given) || CommandFlag.CERT.isIn(given))) {
-      throw new UsageException("--cacert and --cert need an https:// URL in --from");
+    if (uri.getScheme().equals("http") && (tls.caCert.isIn(given) || tls.cert.isIn(given))) {
+      throw new UsageException(tls.caCert + " and " + tls.cert + " need an https:// URL in --from");
     }
-    String user = CommandFlag.USER.text(given);
-    String prefix = CommandFlag.PREFIX.text(given);
     return new LiveSource(
         uri,
-        CommandFlag.CACERT.path(given),
-        CommandFlag.CERT.path(given),
-        CommandFlag.KEY.path(given),
-        user == null ? env.get(USER_VARIABLE) : user,
-        ByteString.copyFromUtf8(prefix == null ? "" : prefix));
+        tls.caCert.path(given),
+        tls.cert.path(given),
+        tls.key.path(given),
+        user,
+        ByteString.copyFromUtf8(prefix));
   }
 }

@@ -134,7 +134,10 @@ final class Services {
         ServerStatus.newBuilder().setMode(mode.kind()).addAllMembers(members);
     BackupConfig backup = config.backup();
     if (backups != null && backup != null) {
-      status.setBackup(backups.state()).setBackupIntervalMs(backup.interval().toMillis());
+      status
+          .setBackup(backups.state())
+          .setBackupIntervalMs(backup.interval().toMillis())
+          .setBackupRetentionMs(backup.retention().toMillis());
     }
     FollowState follow = mode.followState();
     return follow == null ? status : status.setFollow(follow);

@@ -27,6 +27,15 @@ public final class ImportSize {
     heapBytes += KeyEntry.heapBytes(row.key().size(), row.leaseId() != 0, 1);
   }
 
+  /** Returns what the rows count towards a prefix's limit. */
+  public long rowBytes() {
+    return rowBytes;
+  }
+
+  public long heapBytes() {
+    return heapBytes;
+  }
+
   /** Returns which limit is too low and a setting that fits, or null if the keys fit. */
   public @Nullable String shortage(StoreConfig config, MemoryPool memory) {
     boolean fair = config.quotaPolicy().fair();

@@ -19,6 +19,7 @@ import dev.rowan.store.auth.AuthStore;
 import dev.rowan.store.auth.SimpleTokens;
 import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.compaction.AutoCompaction;
+import dev.rowan.store.compaction.KeptKeys;
 import dev.rowan.store.compaction.Pruner;
 import dev.rowan.store.compaction.PruningPace;
 import dev.rowan.store.compaction.RowRemoval;
@@ -43,6 +44,7 @@ import dev.rowan.store.maintenance.StoreSize;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.model.Leadership;
 import dev.rowan.store.model.MirrorRows;
+import dev.rowan.store.model.ResourceName;
 import dev.rowan.store.quota.EarlyCompaction;
 import dev.rowan.store.quota.FairQuota;
 import dev.rowan.store.quota.QuotaReport;
@@ -164,7 +166,9 @@ final class StoreParts {
     this.cluster = cluster;
     HistoryConfig historyConfig = config.history();
     History retainedHistory =
-        historyConfig == null ? null : log.keepHistory(historyConfig.keys().excluded());
+        historyConfig == null
+            ? null
+            : log.keepHistory(historyConfig.excludedWith(ResourceName.REGISTRY));
     cluster.join(log);
     failover =
         log instanceof RewindableLog rewindable && cluster instanceof InstanceCluster instances
@@ -212,9 +216,9 @@ final class StoreParts {
         fair == null
             ? null
             : new EarlyCompaction(fair, index, sequencer, this::pruneAndMeasure, host.clock());
+    KeptKeys keptKeys = historyConfig == null ? null : new KeptKeys(historyConfig, index);
     if (retainedHistory != null) {
-      removal.retainInHistory(
-          retainedHistory, Objects.requireNonNull(historyConfig).keys()::retains);
+      removal.retainInHistory(retainedHistory, Objects.requireNonNull(keptKeys));
     }
     sharing =
         log instanceof SharedLog shared
@@ -251,7 +255,7 @@ final class StoreParts {
             pace,
             cluster::pruneDelay,
             compactionHashes::hashedTo,
-            historyConfig == null ? null : historyConfig.keys()::retains);
+            keptKeys);
     hashes =
         new HashCalls(
             identity,

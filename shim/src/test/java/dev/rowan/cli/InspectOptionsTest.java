@@ -3,13 +3,13 @@ package dev.rowan.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.features.history.inspect.Inspection;
 import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.Flags;
 import dev.rowan.server.config.UsageException;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -112,11 +112,13 @@ class InspectOptionsTest {
     assertThat(serve.config().isOn(Flag.ENABLE_CONSOLE)).isTrue();
     assertThat(history.retention()).hasHours(24);
     assertThat(history.quotaBytes()).isEqualTo(2L << 30);
-    assertThat(
-            history.keys().retains("/registry/events/default/a".getBytes(StandardCharsets.UTF_8)))
-        .isFalse();
-    assertThat(history.keys().retains("/registry/pods/default/a".getBytes(StandardCharsets.UTF_8)))
-        .isTrue();
+    assertThat(history.excludedWith(ByteString.copyFromUtf8("/registry/")))
+        .map(ByteString::toStringUtf8)
+        .containsExactly(
+            "/registry/events/",
+            "/registry/leases/",
+            "/registry/masterleases/",
+            "/registry/peerserverleases/");
     assertThatThrownBy(() ->
             CommandLine.parse(
                 List.of(),

@@ -1,10 +1,10 @@
 package dev.rowan.server;
 
+import static dev.rowan.server.Commands.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.ObjectArrays;
 import com.google.protobuf.ByteString;
-import dev.rowan.cli.Main;
 import dev.rowan.embed.EmbeddedRowan;
 import dev.rowan.proto.authpb.Permission;
 import dev.rowan.proto.etcdserverpb.AuthEnableRequest;
@@ -20,16 +20,13 @@ import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
+import dev.rowan.server.Commands.Output;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,21 +40,6 @@ class HistoryCommandsTest {
   private static final String PASSWORD = "/registry/secrets/shop/password";
 
   @TempDir Path directory;
-
-  private record Output(int status, String out, String err) {}
-
-  private static Output run(String... args) {
-    var out = new ByteArrayOutputStream();
-    var err = new ByteArrayOutputStream();
-    int status =
-        Main.run(
-            List.of(args),
-            Map.of(),
-            new PrintStream(out, true, StandardCharsets.UTF_8),
-            new PrintStream(err, true, StandardCharsets.UTF_8));
-    return new Output(
-        status, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
-  }
 
   private static void put(ManagedChannel channel, String key, String value) {
     var _ =

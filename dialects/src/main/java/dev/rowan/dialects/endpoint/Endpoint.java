@@ -3,6 +3,7 @@ package dev.rowan.dialects.endpoint;
 import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.KineSummary;
 import dev.rowan.dialects.KineTable;
+import dev.rowan.dialects.KineWriter;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogScans;
 import dev.rowan.dialects.RevisionLog;
@@ -14,6 +15,7 @@ import dev.rowan.dialects.mysql.MysqlTls;
 import dev.rowan.dialects.postgres.PostgresDatabase;
 import dev.rowan.dialects.server.ServerDatabase;
 import dev.rowan.dialects.sqlite.ExistingFile;
+import dev.rowan.dialects.sqlite.KineFile;
 import dev.rowan.dialects.sqlite.ReadOnlyFile;
 import dev.rowan.dialects.sqlite.SqliteLog;
 import java.nio.file.Path;
@@ -130,6 +132,9 @@ public sealed interface Endpoint {
   /** Opens kine's table in this database. */
   KineTable openKine() throws LogException;
 
+  /** Returns write access to kine's table. Creates the file or the database if it is missing. */
+  KineWriter.Access accessKine() throws LogException;
+
   /**
    * Looks for a store that has been written to, without locking or creating anything.
    *
@@ -168,6 +173,11 @@ public sealed interface Endpoint {
     @Override
     public KineTable openKine() throws LogException {
       return ReadOnlyFile.openKine(file);
+    }
+
+    @Override
+    public KineWriter.Access accessKine() throws LogException {
+      return KineFile.access(file);
     }
 
     @Override
@@ -279,6 +289,11 @@ public sealed interface Endpoint {
     @Override
     default KineTable openKine() throws LogException {
       return server().openKine();
+    }
+
+    @Override
+    default KineWriter.Access accessKine() throws LogException {
+      return server().accessKine();
     }
 
     @Override

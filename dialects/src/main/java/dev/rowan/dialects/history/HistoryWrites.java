@@ -20,7 +20,6 @@ import static org.jooq.impl.DSL.sum;
 import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.when;
 
-import com.google.protobuf.ByteString;
 import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogReads;
@@ -28,11 +27,9 @@ import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.sql.Queries;
 import dev.rowan.dialects.sql.Sql;
 import dev.rowan.support.Memory;
-import dev.rowan.support.Throttle;
 import java.math.BigDecimal;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -43,11 +40,10 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jooq.Condition;
 import org.jooq.Field;
+import org.jooq.OrderField;
 import org.jooq.Query;
 import org.jooq.Table;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Builds the statements that write the history. Values are inlined, so that one round trip can
@@ -73,16 +69,17 @@ public final class HistoryWrites {
    */
   private static final int LENGTHS_MAX = 100;
 
-  private static final Logger log = LoggerFactory.getLogger(HistoryWrites.class);
-
   private final Sql sql;
   private final Queries queries;
-  private final Throttle exclusionWarnings = new Throttle(Duration.ofHours(1));
 
   /** Creates the statement builder, which loads jOOQ. */
   public HistoryWrites(Sql sql) {
     this.sql = sql;
     this.queries = new Queries(sql);
+  }
+
+  Sql sql() {
+    return sql;
   }
 
   public Queries queries() {
@@ -156,18 +153,11 @@ public final class HistoryWrites {
    * @param count the number of rows, counted from the first
    * @param lostEnd the highest end revision among rows that are in neither the log nor the history;
    *     0 if there are none
-   * @param gap whether another instance retains keys that this instance excludes. This happens
-   *     while instances are being restarted with different prefixes
    */
-  public record Part(int count, long lostEnd, boolean gap) {}
+  public record Part(int count, long lostEnd) {}
 
-  /**
-   * Chooses the rows for the next transaction.
-   *
-   * @param excluded the key prefixes that this instance excludes
-   */
-  public Part nextPart(Connection connection, long[] ids, long[] ends, List<ByteString> excluded)
-      throws SQLException {
+  /** Chooses the rows for the next transaction. */
+  public Part nextPart(Connection connection, long[] ids, long[] ends) throws SQLException {
     LogReads reads = new LogReads(connection, sql);
     int[] retained = IntStream.range(0, ids.length).filter(i -> ends[i] > 0).toArray();
     Map<Long, Long> missing = new HashMap<>();
@@ -188,11 +178,8 @@ public final class HistoryWrites {
         }
       }
     }
-    boolean gap =
-        retained.length < ids.length
-            && Exclusions.excludeMore(excluded, Exclusions.stored(connection, sql));
     return new Part(
-        next < retained.length ? retained[next] : ids.length, lostEnd(connection, missing), gap);
+        next < retained.length ? retained[next] : ids.length, lostEnd(connection, missing));
   }
 
   /**
@@ -220,16 +207,6 @@ public final class HistoryWrites {
   public List<String> copyToHistory(
       @Nullable KnownRevisions known, long[] ids, long[] ends, Part part) {
     List<String> statements = new ArrayList<>(recordMove(known, ids, part.lostEnd));
-    long[] dropped =
-        IntStream.range(0, ids.length).filter(i -> ends[i] == 0).mapToLong(i -> ids[i]).toArray();
-    if (part.gap && dropped.length > 0) {
-      if (exclusionWarnings.tryAcquire()) {
-        log.warn(
-            "another instance retains keys that this instance excludes, so the history "
-                + "restarts. Start all instances with the same --history-exclude");
-      }
-      statements.add(queries.inlined(gapUpdate(known, dropped)));
-    }
     List<Row> retained =
         IntStream.range(0, ids.length)
             .filter(i -> ends[i] > 0)
@@ -322,38 +299,60 @@ public final class HistoryWrites {
    */
   public Step expireRows(Connection connection, long fromEnd, long throughEnd, int rowsMax)
       throws SQLException {
-    Field<Integer> rowBytes = Queries.bytes(HISTORY.KEY).plus(HISTORY.VALUE_BYTES);
-    List<Row> rows = new ArrayList<>();
+    History.Ended rows =
+        ended(
+            connection,
+            HISTORY.END_REVISION.between(fromEnd, throughEnd),
+            HISTORY.END_REVISION,
+            rowsMax);
+    if (rows.ids().length == 0) {
+      return new Step(0, 0, List.of());
+    }
+    return new Step(
+        rows.ids().length, rows.lastEnd(), delete(completeFrom(rows.lastEnd()), rows.ids()));
+  }
+
+  static Field<Integer> rowBytes() {
+    return Queries.bytes(HISTORY.KEY).plus(HISTORY.VALUE_BYTES);
+  }
+
+  /** Selects as many rows as one transaction may delete. */
+  History.Ended ended(Connection connection, Condition rows, OrderField<?> order, int rowsMax)
+      throws SQLException {
+    List<Row> found = new ArrayList<>();
     long[] bytes = {0};
     queries.fetch(
         connection,
-        select(HISTORY.ID, HISTORY.END_REVISION, rowBytes)
+        select(HISTORY.ID, HISTORY.END_REVISION, rowBytes())
             .from(HISTORY)
-            .where(HISTORY.END_REVISION.between(fromEnd, throughEnd))
-            .orderBy(HISTORY.END_REVISION)
+            .where(rows)
+            .orderBy(order)
             .limit(Math.min(rowsMax, History.ROWS_MAX)),
         row -> {
           if (bytes[0] < STEP_BYTES_MAX) {
-            rows.add(new Row(row.getLong(1), row.getLong(2)));
+            found.add(new Row(row.getLong(1), row.getLong(2)));
             bytes[0] += row.getLong(3);
           }
         });
-    if (rows.isEmpty()) {
-      return new Step(0, 0, List.of());
-    }
-    long[] ids = rows.stream().mapToLong(Row::id).toArray();
-    long lastEnd = rows.getLast().end();
-    return new Step(
-        ids.length,
-        lastEnd,
-        inlined(
-            List.of(
-                completeFrom(lastEnd),
-                // Compute the size in SQL, because another instance may have deleted some of the
-                // rows while the first statement waited for its lock.
-                addBytes(total(rowBytes, HISTORY, in(HISTORY.ID, ids)).neg()),
-                deleteFrom(HISTORY_VALUE).where(in(HISTORY_VALUE.ID, ids)),
-                deleteFrom(HISTORY).where(in(HISTORY.ID, ids)))));
+    return new History.Ended(
+        found.stream().mapToLong(Row::id).toArray(),
+        found.stream().mapToLong(Row::end).max().orElse(0));
+  }
+
+  /** Returns statements that delete rows whose gap has been recorded. */
+  List<String> delete(long[] ids) {
+    return delete(addBytes(inline(0)), ids);
+  }
+
+  private List<String> delete(Query locking, long[] ids) {
+    return inlined(
+        List.of(
+            locking,
+            // Compute the size in SQL, because another instance may have deleted some of the rows
+            // while the first statement waited for its lock.
+            addBytes(total(rowBytes(), HISTORY, in(HISTORY.ID, ids)).neg()),
+            deleteFrom(HISTORY_VALUE).where(in(HISTORY_VALUE.ID, ids)),
+            deleteFrom(HISTORY).where(in(HISTORY.ID, ids))));
   }
 
   /**

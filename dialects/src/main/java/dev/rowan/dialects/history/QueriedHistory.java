@@ -16,6 +16,7 @@ import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectCount;
 import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.DSL.substring;
+import static org.jooq.impl.DSL.sum;
 import static org.jooq.impl.DSL.val;
 
 import com.google.protobuf.ByteString;
@@ -26,6 +27,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.sql.Queries;
+import dev.rowan.dialects.sql.Sql;
 import dev.rowan.support.Throttle;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -34,6 +36,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -85,6 +88,19 @@ public abstract class QueriedHistory implements History {
   /** Runs a read on one of the dialect's connections. */
   protected abstract <T> T read(Read<T> read) throws LogException;
 
+  /** A change to the history's tables. */
+  public interface Write {
+    void on(Connection connection, Transaction transaction) throws SQLException;
+  }
+
+  /** Runs statements in one transaction, on a {@link Write}'s connection. */
+  public interface Transaction {
+    void run(List<String> statements) throws SQLException;
+  }
+
+  /** Runs a change on a connection that may write, and commits it. */
+  protected abstract void write(Write write) throws LogException;
+
   /** Warns that rows are being deleted because the database has no space for the history. */
   protected final void warnOfNoSpace(LogException.Full e) {
     if (noSpace.tryAcquire()) {
@@ -114,10 +130,69 @@ public abstract class QueriedHistory implements History {
     fetch(
         select(HISTORY_STATE.COMPLETE_FROM, HISTORY_STATE.BYTES, HISTORY_STATE.EXCLUDED)
             .from(HISTORY_STATE),
-        row ->
-            found.add(
-                new State(row.getLong(1), row.getLong(2), Exclusions.parse(row.getString(3)))));
+        row -> found.add(new Exclusions(row.getString(3)).state(row.getLong(1), row.getLong(2))));
     return found.getLast();
+  }
+
+  @Override
+  public void exclude(Collection<ByteString> prefixes) throws LogException {
+    Sql sql = statements.get().sql();
+    write((connection, _) -> Exclusions.exclude(connection, sql, prefixes));
+  }
+
+  @Override
+  public void delete(Gap gap, long[] ids) throws LogException {
+    HistoryWrites loaded = statements.get();
+    write((connection, transaction) -> {
+      Exclusions.addGap(connection, loaded.sql(), gap);
+      if (ids.length > 0) {
+        transaction.run(loaded.delete(ids));
+      }
+    });
+  }
+
+  @Override
+  public Ended oldest(Keys keys, long fromEnd) throws LogException {
+    Condition rows =
+        range(unindexedKey(), keys.from(), keys.to()).and(HISTORY.END_REVISION.ge(fromEnd));
+    HistoryWrites loaded = statements.get();
+    return read(connection -> loaded.ended(connection, rows, HISTORY.END_REVISION, ROWS_MAX));
+  }
+
+  @Override
+  public Ended within(Gap gap) throws LogException {
+    Keys keys = gap.keys();
+    Condition rows =
+        range(HISTORY.KEY, keys.from(), keys.to())
+            .and(HISTORY.END_REVISION.plus(inline(0)).le(gap.until()));
+    HistoryWrites loaded = statements.get();
+    return read(connection -> loaded.ended(connection, rows, HISTORY.KEY, ROWS_MAX));
+  }
+
+  @Override
+  public long bytes(Keys keys) throws LogException {
+    return number(
+        select(sum(HistoryWrites.rowBytes()))
+            .from(HISTORY)
+            .where(range(HISTORY.KEY, keys.from(), keys.to())));
+  }
+
+  @Override
+  public @Nullable ByteString firstKey(ByteString from) throws LogException {
+    List<ByteString> found = new ArrayList<>();
+    fetch(
+        select(HISTORY.KEY)
+            .from(HISTORY)
+            .where(range(HISTORY.KEY, from, null))
+            .orderBy(HISTORY.KEY)
+            .limit(inline(1)),
+        row -> found.add(ByteString.copyFrom(row.getBytes(1))));
+    return found.isEmpty() ? null : found.getLast();
+  }
+
+  /** Returns the key in an expression, which stops the planner from using its index. */
+  private static Field<byte[]> unindexedKey() {
+    return substring(HISTORY.KEY.coerce(String.class), inline(1)).coerce(HISTORY.KEY);
   }
 
   @Override
@@ -152,9 +227,8 @@ public abstract class QueriedHistory implements History {
     // that the caller requested.
     long firstId = last == null ? 0 : RowId.first(RowId.revision(last.id()));
     Cursor end = firstId > afterId ? new Cursor(firstId, ByteString.EMPTY) : null;
-    Field<byte[]> key = substring(HISTORY.KEY.coerce(String.class), inline(1)).coerce(HISTORY.KEY);
     Condition rows =
-        range(key, keys.from(), keys.to())
+        range(unindexedKey(), keys.from(), keys.to())
             .and(between(HISTORY.ID, Math.max(afterId, firstId - 1), beforeId))
             .and(kind);
     return page(keys, rows, HISTORY.ID.desc(), rowsMax, end);

@@ -477,10 +477,18 @@ public final class PostgresDatabase extends ServerDatabase {
   }
 
   @Override
-  protected void beginKine(Connection connection) throws SQLException {
+  protected void locateKine(Connection connection) throws SQLException {
     PostgresSchema.setPath(connection, searchPath());
     try (Statement statement = connection.createStatement()) {
       statement.execute(NO_LIMITS_IN_TRANSACTION);
+      statement.execute("SELECT " + DURABLE_TRANSACTION);
+    }
+  }
+
+  @Override
+  protected void beginKine(Connection connection) throws SQLException {
+    locateKine(connection);
+    try (Statement statement = connection.createStatement()) {
       RowSecurity.checkKine(statement);
     }
   }

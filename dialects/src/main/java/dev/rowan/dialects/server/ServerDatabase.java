@@ -3,6 +3,7 @@ package dev.rowan.dialects.server;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.rowan.dialects.KineSummary;
 import dev.rowan.dialects.KineTable;
+import dev.rowan.dialects.KineWriter;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.Schema;
 import dev.rowan.dialects.StoreSummary;
@@ -155,6 +156,9 @@ public abstract class ServerDatabase {
   protected DataSource kineSource() {
     return source();
   }
+
+  /** Prepares a new transaction for using kine's table, which may be missing. */
+  protected void locateKine(Connection connection) throws SQLException {}
 
   /** Prepares a new transaction for reading kine's table. */
   protected void beginKine(Connection connection) throws SQLException {}
@@ -448,6 +452,21 @@ public abstract class ServerDatabase {
   /** Opens kine's table in this database for reading. */
   public final KineTable openKine() throws LogException {
     return KineTable.ofServer(kineSource(), kineSql(), name, errors::translate, this::beginKine);
+  }
+
+  /** Returns write access to kine's table. Creates the database if it is missing. */
+  public final KineWriter.Access accessKine() throws LogException {
+    try {
+      try {
+        kineSource().getConnection().close();
+      } catch (SQLException e) {
+        createIfMissing(e);
+      }
+    } catch (SQLException e) {
+      throw errors.translate(e, "connecting to " + name);
+    }
+    return new KineWriter.Access(
+        kineSource(), kineSql().dialect(), name, errors::translate, this::locateKine);
   }
 
   /**

@@ -1,12 +1,10 @@
 package dev.rowan.dialects.server;
 
-import com.google.protobuf.ByteString;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.history.HistoryWrites;
 import dev.rowan.dialects.history.LazyWrites;
 import dev.rowan.dialects.history.QueriedHistory;
 import java.util.Arrays;
-import java.util.List;
 
 /** The history, stored in the log's database and shared by all instances. Thread-safe. */
 final class ServerHistory extends QueriedHistory {
@@ -20,9 +18,6 @@ final class ServerHistory extends QueriedHistory {
    */
   private volatile long expiredEnd;
 
-  /** The key prefixes that this instance excludes from the history. */
-  private volatile List<ByteString> excluded = List.of();
-
   ServerHistory(LazyWrites writes, ServerConnections connections, ServerLog log) {
     super(writes);
     this.writes = writes;
@@ -31,17 +26,12 @@ final class ServerHistory extends QueriedHistory {
     connections.addForHistory();
   }
 
-  void exclude(List<ByteString> prefixes) {
-    excluded = prefixes;
-  }
-
   @Override
   public int move(long[] all, long[] ends) throws LogException {
     HistoryWrites statements = writes.get();
     HistoryWrites.Part part =
         connections.call(
-            "measuring rows of",
-            connection -> statements.nextPart(connection, all, ends, excluded));
+            "measuring rows of", connection -> statements.nextPart(connection, all, ends));
     long[] ids = Arrays.copyOf(all, part.count());
     try {
       log.prune(ids, known -> statements.copyToHistory(known, ids, ends, part));
@@ -77,5 +67,16 @@ final class ServerHistory extends QueriedHistory {
   @Override
   protected <T> T read(Read<T> read) throws LogException {
     return connections.slowCall("reading the history of", read::on);
+  }
+
+  @Override
+  protected void write(Write write) throws LogException {
+    var _ =
+        connections.call(
+            "changing the history of",
+            connection -> {
+              write.on(connection, statements -> log.transact(connection, statements));
+              return connection;
+            });
   }
 }

@@ -475,9 +475,7 @@ public abstract class ServerLog implements FailoverLog {
           Exclusions.begin(connection, database.sql(), excludedPrefixes);
           return connection;
         });
-    ServerHistory kept = getOrCreateHistory();
-    kept.exclude(excludedPrefixes);
-    return kept;
+    return getOrCreateHistory();
   }
 
   private synchronized ServerHistory getOrCreateHistory() {

@@ -132,9 +132,9 @@ public enum RenderedStatement {
   SETTLE_HISTORY,
   /** Records in the history's state that no rows are missing up to a revision. */
   SKIP_HISTORY,
-  /** Selects the prefixes that the history excludes. */
+  /** Selects the prefixes that the history excludes, its start, and the compact revision. */
   EXCLUDED,
-  /** Sets the prefixes that the history excludes. */
+  /** Sets the prefixes that the history excludes, if they equal the second parameter. */
   EXCLUDE,
   /** Marks the history as complete only from the compact revision onwards. */
   RESTART_HISTORY,

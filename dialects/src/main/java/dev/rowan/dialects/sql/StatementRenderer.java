@@ -248,8 +248,16 @@ public final class StatementRenderer {
           update(HISTORY_STATE)
               .set(HISTORY_STATE.PRUNED_REVISION, number())
               .where(HISTORY_STATE.PRUNED_REVISION.ge(queries.prunedRevision()));
-      case EXCLUDED -> select(HISTORY_STATE.EXCLUDED).from(HISTORY_STATE);
-      case EXCLUDE -> update(HISTORY_STATE).set(HISTORY_STATE.EXCLUDED, val(""));
+      case EXCLUDED ->
+          select(
+                  HISTORY_STATE.EXCLUDED,
+                  HISTORY_STATE.COMPLETE_FROM,
+                  Queries.ofHead(HEAD.COMPACT_REVISION))
+              .from(HISTORY_STATE);
+      case EXCLUDE ->
+          update(HISTORY_STATE)
+              .set(HISTORY_STATE.EXCLUDED, val(""))
+              .where(HISTORY_STATE.EXCLUDED.eq(val("")));
       case RESTART_HISTORY ->
           update(HISTORY_STATE)
               .set(

@@ -1,7 +1,9 @@
 package dev.rowan.dialects.sqlite;
 
 import dev.rowan.dialects.KineSummary;
+import dev.rowan.dialects.KineWriter;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.sql.Sql;
 import dev.rowan.support.DurableFiles;
 import dev.rowan.support.FileErrors;
 import dev.rowan.support.PrivateFiles;
@@ -28,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteConfig;
+import org.sqlite.SQLiteDataSource;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteOpenMode;
 
@@ -102,6 +105,26 @@ public final class KineFile {
     return name.endsWith(STAGING) && !name.equals(STAGING)
         ? file.resolveSibling(name.substring(0, name.length() - STAGING.length()))
         : null;
+  }
+
+  /** Returns write access to kine's table in a file, which must not be a Rowan store. */
+  public static KineWriter.Access access(Path file) throws LogException {
+    if (ReadOnlyFile.findStore(file, List.of()) != null) {
+      String message =
+          file + " is a Rowan store: move it away with its -wal file, or choose another file";
+      throw new LogException.Unavailable(message, new SQLException(message));
+    }
+    try {
+      if (Files.notExists(file)) {
+        Files.createFile(target(file), PrivateFiles.FILE);
+      }
+    } catch (IOException e) {
+      throw new LogException.Unavailable("creating " + file + ": " + FileErrors.describe(e), e);
+    }
+    SQLiteDataSource source = new SQLiteDataSource(config());
+    source.setUrl("jdbc:sqlite:" + file.toAbsolutePath());
+    return new KineWriter.Access(
+        source, Sql.Dialect.SQLITE, file.toString(), ReadOnlyFile::translate, _ -> {});
   }
 
   /** Returns the database file together with its existing companion files. */
@@ -383,11 +406,15 @@ public final class KineFile {
   }
 
   private static Connection connect(Path file) throws SQLException {
+    return config().createConnection("jdbc:sqlite:" + file);
+  }
+
+  private static SQLiteConfig config() {
     SQLiteConfig config = new SQLiteConfig();
     config.setBusyTimeout(BUSY_TIMEOUT_MILLIS);
     config.enableFullSync(true);
     config.resetOpenMode(SQLiteOpenMode.CREATE);
-    return config.createConnection("jdbc:sqlite:" + file);
+    return config;
   }
 
   private static void deleteCompanions(Path database) throws IOException {

@@ -9,6 +9,7 @@ import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogMaintenance;
 import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.history.QueriedHistory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -256,6 +257,11 @@ public final class MemberFile implements AutoCloseable {
   public synchronized int expire(long throughEnd, int rowsMax) throws LogException {
     write(); // Write the buffered batches first, so that their timestamps are stored.
     return history().expire(throughEnd, rowsMax);
+  }
+
+  synchronized void changeHistory(QueriedHistory.Write change) throws LogException {
+    write();
+    ((SqliteHistory) history()).write(change);
   }
 
   private History history() {

@@ -54,4 +54,9 @@ public final class MemberHistory extends QueriedHistory {
           new IllegalStateException("no history"));
     });
   }
+
+  @Override
+  protected void write(Write write) throws LogException {
+    file.changeHistory(write);
+  }
 }

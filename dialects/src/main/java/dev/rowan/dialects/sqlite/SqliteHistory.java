@@ -42,4 +42,9 @@ final class SqliteHistory extends QueriedHistory {
   protected <T> T read(Read<T> read) throws LogException {
     return readers.read(reader -> read.on(reader.connection()));
   }
+
+  @Override
+  protected void write(Write write) throws LogException {
+    writes.write("changing the history of ", open -> open.changeHistory(write));
+  }
 }

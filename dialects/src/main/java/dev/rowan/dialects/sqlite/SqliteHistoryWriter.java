@@ -5,6 +5,7 @@ import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.history.Exclusions;
 import dev.rowan.dialects.history.HistoryWrites;
 import dev.rowan.dialects.history.LazyWrites;
+import dev.rowan.dialects.history.QueriedHistory;
 import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
@@ -124,6 +125,15 @@ final class SqliteHistoryWriter {
     HistoryWrites.Step times = WRITES.get().expireTimes(connection, throughEnd, rowsMax);
     execute(times.statements());
     return times.count();
+  }
+
+  void change(QueriedHistory.Write write) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      lock(statement);
+      long usedBefore = usedPages(statement);
+      write.on(connection, this::execute);
+      countPages(statement, usedBefore);
+    }
   }
 
   /** Stores the timestamp of a batch, if it has one. */

@@ -9,6 +9,7 @@ import dev.rowan.dialects.LogMaintenance;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
+import dev.rowan.dialects.history.QueriedHistory;
 import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
@@ -282,6 +283,11 @@ final class SqliteWriter implements AutoCloseable {
   /** Starts retaining pruned rows in the history. */
   void beginHistory(List<ByteString> excluded) throws SQLException {
     history().begin(excluded);
+    connection.commit();
+  }
+
+  void changeHistory(QueriedHistory.Write write) throws SQLException {
+    history().change(write);
     connection.commit();
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.History;
+import dev.rowan.dialects.History.Gap.Kind;
 import dev.rowan.dialects.LoadedLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogFixture;
@@ -137,25 +138,20 @@ public interface ServerHistoryContract extends LogFixture {
 
   /** During a rolling restart, instances can have different lists of excluded prefixes. */
   @Test
-  default void historyRestartsWhenInstanceDropsRowsThatOthersRetain() throws Exception {
+  default void prefixThatOneInstanceStillDropsIsNeverReportedAsComplete() throws Exception {
     ByteString some = ByteString.copyFromUtf8("some/");
-    ByteString more = ByteString.copyFromUtf8("more/");
-    LogRow first = batches().put("some/a", "1");
-    LogRow second = batches().put("some/a", "2");
-    log().append(batches().next(first, second, batches().put("some/a", "3")));
+    log().append(batches().next(batches().put("some/a", "1"), batches().put("some/a", "2")));
     log().append(batches().compact(3));
     History old = log().keepHistory(List.of(some));
     try (RevisionLog other = open()) {
-      other.keepHistory(List.of(some, more));
-      old.move(new long[] {first.id()}, new long[] {0});
-      assertThat(old.state().completeFrom()).as("nobody keeps the row").isEqualTo(1);
-      other.keepHistory(List.of(more));
-      assertThat(old.state().completeFrom()).isEqualTo(3);
-      log().append(batches().compact(4));
+      History upgraded = other.keepHistory(List.of());
+      assertThat(upgraded.state().excluded()).isEmpty();
+      assertThat(upgraded.state().gaps()).containsExactly(new History.Gap(Kind.OMITTED, some, 3));
 
-      old.move(new long[] {second.id()}, new long[] {0});
+      old.exclude(List.of(some));
 
-      assertThat(old.state().completeFrom()).isEqualTo(4);
+      assertThat(upgraded.state().excluded()).containsExactly(some);
+      assertThat(upgraded.state().completeFrom()).isEqualTo(1);
     }
   }
 

@@ -2,17 +2,23 @@ package dev.rowan.it.pages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.GoBinaries;
 import dev.rowan.it.GoProgram;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
+import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -33,13 +39,14 @@ class PagesIT {
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh\n(.*?)^```$");
   private static final Pattern MARK = Pattern.compile("(?m)^ *```(\\w*)$");
   private static final Set<String> MARKS =
-      Set.of("", "sh", "shell", "console", "yaml", "xml", "java", "kotlin");
+      Set.of("", "sh", "shell", "console", "yaml", "xml", "java", "kotlin", "sql");
 
   /** The pages whose commands this class runs. */
   private static final Set<String> TESTED_PAGES =
       Set.of(
           "README.md",
           "docs/history.md",
+          "docs/many-clusters.md",
           "docs/migrate.md",
           "docs/operations.md",
           "docs/quorum.md",
@@ -280,6 +287,77 @@ class PagesIT {
           .contains("Authentication Enabled", "blue reads: hidden\n")
           .containsPattern("(?s)green reads: .*permission denied");
     }
+  }
+
+  /** The test plays kube-apiserver's part, and then damages the cluster after its backup. */
+  @Test
+  void oneOfManyClustersIsAddedCappedRestoredMovedAndDeleted() throws Exception {
+    try (PageShell shell = new PageShell("many-clusters")) {
+      String commands =
+          blocks("docs/many-clusters.md")
+              .replace(
+                  "rowan limit /blue/ 1GiB",
+                  "etcdctl put /blue/pods/a good\netcdctl put /green/pods/a other\nrowan limit /blue/ 1GiB")
+              .replace(
+                  "rowan sync /blue/ --from blue.db\n",
+                  "etcdctl put /blue/pods/a bad\nrowan sync /blue/ --from blue.db\n")
+              .replace(
+                  "etcdctl del --prefix /blue/",
+                  "etcdctl get --prefix /\netcdctl del --prefix /blue/");
+      String printed = shell.run(createCertificates() + commands + "\netcdctl get --prefix /");
+
+      assertThat(printed)
+          .contains(
+              "1 GiB  /blue/",
+              "verified that /blue/ equals",
+              "/blue/pods/a\ngood\n",
+              "Erased the history of /blue/")
+          .endsWith("/green/pods/a\nother\n");
+      assertThat(shell.directory().resolve("blue.rowan/rowan.db")).exists();
+    }
+  }
+
+  @Test
+  void documentedQueriesFindTheCurrentKeysAndTheLargestResources() throws Exception {
+    String database = PostgresServer.shared().newDatabase();
+    try (Server server = Embedded.over(database);
+        Client client = server.client()) {
+      put(
+          server,
+          "/registry/pods/a/x",
+          "/registry/pods/a/y",
+          "/registry/pods/a/x",
+          "/registry/secrets/a/x",
+          "/registry/secrets/a/gone");
+      var _ =
+          client
+              .kv()
+              .deleteRange(
+                  DeleteRangeRequest.newBuilder()
+                      .setKey(Requests.bytes("/registry/secrets/a/gone"))
+                      .build());
+    }
+    List<String> rows = new ArrayList<>();
+    Matcher queries =
+        Pattern.compile("(?ms)^```sql\n(.*?)^```$")
+            .matcher(Files.readString(ROOT.resolve("docs/databases.md")));
+    try (Connection connection = PostgresServer.connect(database);
+        Statement statement = connection.createStatement()) {
+      while (queries.find()) {
+        ResultSet result = statement.executeQuery(queries.group(1));
+        while (result.next()) {
+          rows.add(result.getString(1) + " " + result.getLong(2) + " " + result.getLong(3));
+        }
+      }
+    }
+
+    assertThat(rows)
+        .containsExactly(
+            "/registry/pods/a/x 4 5",
+            "/registry/pods/a/y 3 5",
+            "/registry/secrets/a/x 5 5",
+            "/registry/pods/ 3 15",
+            "/registry/secrets/ 3 10");
   }
 
   @Test

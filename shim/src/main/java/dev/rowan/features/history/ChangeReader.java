@@ -178,7 +178,7 @@ final class ChangeReader {
         changes.stream().mapToLong(ChangeReader::contentRowId).filter(id -> id != 0).toArray();
     Iterator<@Nullable BareRow> read = rows.bare(ids).iterator();
     Map<Long, BareRow> deleted = deleted(changes, history);
-    HistoryExclusions exclusions = HistoryExclusions.of(history);
+    HistoryExclusions exclusions = HistoryExclusions.of(history, 0, KeyRange.all());
     List<HistoryPage.Found> found = new ArrayList<>(changes.size());
     for (Change change : changes) {
       boolean inLog = contentRowId(change) != 0;

@@ -6,14 +6,17 @@ import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.SharedLog;
+import dev.rowan.features.history.HistoryShares.Cut;
 import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.host.PacedJob;
+import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.model.HistoryExclusions;
 import dev.rowan.support.Throttle;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BooleanSupplier;
@@ -22,10 +25,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes history rows once the retention period has passed, and deletes the oldest rows while the
- * history exceeds its quota. If writes fail because the database is out of space, a tenth of the
- * history is deleted. A full disk would terminate a quorum member, so a member's history shrinks
- * before the disk fills up. The work is done in short steps, so that writes can continue.
+ * Deletes history rows once the retention period has passed, or an operator has erased them. While
+ * the history exceeds its quota, {@link HistoryShares} chooses further rows. If writes fail because
+ * the database is out of space, a tenth of the history is deleted. A full disk would terminate a
+ * quorum member, so a member's history shrinks before the disk fills up. The work is done in short
+ * steps, so that writes can continue.
  *
  * <p>A thread that is allowed to block finds the rows to delete. With a shared log, that thread
  * also deletes them; otherwise the sequencer does.
@@ -56,6 +60,13 @@ public final class HistoryExpiry {
   private final BooleanSupplier responsible;
   private final PacedJob job;
   private final SteadyClock clock;
+  private final KeyIndex index;
+  private final HistoryShares shares = new HistoryShares();
+  private final Erasures erasures = new Erasures();
+
+  /** Whether the next step is the first of a round. */
+  private boolean beginning = true;
+
   private final Throttle quotaWarning = new Throttle(Duration.ofHours(1));
   private final Throttle spaceWarning = new Throttle(Duration.ofHours(1));
   private final Throttle failureWarning = new Throttle(Duration.ofHours(1));
@@ -71,7 +82,7 @@ public final class HistoryExpiry {
 
   private volatile HistoryReach reach = HistoryReach.UNKNOWN;
 
-  /** The value of {@link History.State#completeFrom} when {@link #reach} was measured. */
+  /** The value of {@link History.State#unshortenedFrom} when {@link #reach} was measured. */
   private long measuredFrom;
 
   /**
@@ -107,6 +118,7 @@ public final class HistoryExpiry {
    */
   public HistoryExpiry(
       RevisionLog revisionLog,
+      KeyIndex index,
       @Nullable HistoryConfig config,
       Sequencer sequencer,
       BooleanSupplier foundNoSpace,
@@ -115,6 +127,7 @@ public final class HistoryExpiry {
       ScheduledExecutorService timer) {
     this(
         revisionLog,
+        index,
         config,
         sequencer,
         foundNoSpace,
@@ -126,6 +139,7 @@ public final class HistoryExpiry {
 
   HistoryExpiry(
       RevisionLog revisionLog,
+      KeyIndex index,
       @Nullable HistoryConfig config,
       Sequencer sequencer,
       BooleanSupplier foundNoSpace,
@@ -134,6 +148,7 @@ public final class HistoryExpiry {
       ScheduledExecutorService timer,
       SteadyClock clock) {
     this.revisionLog = revisionLog;
+    this.index = index;
     this.config = config;
     this.sequencer = sequencer;
     this.foundNoSpace = foundNoSpace;
@@ -158,21 +173,66 @@ public final class HistoryExpiry {
   }
 
   private @Nullable Duration step() {
+    if (beginning) {
+      erasures.begin();
+    }
     try {
-      Plan due = due();
-      if (due == null) {
-        return null;
-      }
-      if (delete(due) > 0) {
-        return due.urgent ? Duration.ZERO : PAUSE;
-      }
-      done = due;
+      Duration pause = erase() ? PAUSE : expire();
+      beginning = pause == null;
+      return pause;
     } catch (LogException | EtcdException e) {
       warnOfFailure(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    beginning = true;
     return null;
+  }
+
+  /** Deletes some erased rows, and returns whether there was anything to do. */
+  private boolean erase() throws LogException, InterruptedException {
+    History history = revisionLog.history();
+    Cut cut =
+        history == null || !responsible.getAsBoolean()
+            ? null
+            : erasures.next(history, history.state(), index.view());
+    if (cut != null) {
+      delete(cut);
+    }
+    return cut != null;
+  }
+
+  /** Deletes some old rows, and returns the pause before the next step, or null if none is due. */
+  private @Nullable Duration expire() throws LogException, InterruptedException {
+    Plan due = due();
+    if (due == null) {
+      return null;
+    }
+    if (due.urgent ? shrink(due) : delete(due) > 0) {
+      return due.urgent ? Duration.ZERO : PAUSE;
+    }
+    done = due;
+    return null;
+  }
+
+  /** Deletes some rows early, and returns whether there were any. */
+  private boolean shrink(Plan due) throws LogException, InterruptedException {
+    History history = Objects.requireNonNull(revisionLog.history());
+    Cut cut = shares.next(history, due.state, index.view());
+    boolean found = cut == null ? delete(due) > 0 : cut.rows().ids().length > 0;
+    if (cut != null && found) {
+      delete(cut);
+    }
+    shares.deleted(cut, Math.max(0, due.state.bytes() - history.state().bytes()));
+    return found;
+  }
+
+  private void delete(Cut cut) throws LogException, InterruptedException {
+    var _ =
+        sequencer.runMaintenance(() -> {
+          Objects.requireNonNull(revisionLog.history()).delete(cut.gap(), cut.rows().ids());
+          return cut;
+        });
   }
 
   /** Deletes some rows, and returns how many were deleted. */
@@ -194,10 +254,10 @@ public final class HistoryExpiry {
     History.State state = history.state();
     bytes = state.bytes();
     boolean settled =
-        reach.startMillis() > 0 && !reach.shortened() && measuredFrom == state.completeFrom();
+        reach.startMillis() > 0 && !reach.shortened() && measuredFrom == state.unshortenedFrom();
     if (config != null && !settled) {
       reach = new RevisionTimes(revisionLog, config, sequencer.clock()).reach(sequencer.head());
-      measuredFrom = state.completeFrom();
+      measuredFrom = state.unshortenedFrom();
     }
     Instant now = clock.now();
     boolean nothingToExpire = config == null && bytes == 0;

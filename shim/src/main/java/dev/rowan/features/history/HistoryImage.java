@@ -11,9 +11,11 @@ import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.MetaRows;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.proto.rowanpb.SnapshotScope;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.model.AlarmRows;
+import dev.rowan.store.model.HistoryExclusions;
 import dev.rowan.store.model.LeaseRows;
 import dev.rowan.store.model.StoreView;
 import java.util.Arrays;
@@ -34,7 +36,7 @@ public final class HistoryImage {
   private static final int ROWS_PER_READ = 64;
 
   /** The TTL given to leases that no longer exist, because their original TTL is unknown. */
-  private static final long LEASE_SECONDS = 60;
+  public static final long LEASE_SECONDS = 60;
 
   private final RevisionLog log;
   private final HistoryRows rows;
@@ -87,6 +89,17 @@ public final class HistoryImage {
     return view;
   }
 
+  /** Returns the record of which keys the image may lack, or null if it has them all. */
+  public @Nullable SnapshotScope scope() throws LogException {
+    History history = log.history();
+    return history == null || view.revision() >= log.head().compactRevision()
+        ? null
+        : SnapshotScope.newBuilder()
+            .setRevision(view.revision())
+            .setExcluded(HistoryExclusions.of(history, view.revision(), KeyRange.all()).message())
+            .build();
+  }
+
   /** Returns a meta row that recreates an expired lease with a TTL of one minute. */
   public static MetaRow recreatedLease(long lease) {
     return new MetaRow(LeaseRows.BUCKET, LeaseRows.id(lease), LeaseRows.blob(lease, LEASE_SECONDS));
@@ -126,7 +139,7 @@ public final class HistoryImage {
       throw HistoryRejection.outOfRange(
           "the store was compacted while it was being read: try again");
     }
-    if (history.state().completeFrom() > view.revision()) {
+    if (history.state().unshortenedFrom() > view.revision()) {
       throw HistoryRejection.outOfRange(
           "the history for this point in time expired while it was being read: choose a "
               + "later one");

@@ -211,12 +211,13 @@ public final class HistoryStore {
       HistoryPage found = states.read(view, revision, wanted, rowsMax, SEARCH_MAX);
       List<HistoryRow.Builder> rows = forms.of(found.rows(), form);
       requireRetained(revision, wanted, found, view);
-      long oldest = moments.oldest(view);
+      long oldest = moments.oldest(view, wanted.range());
       long[] times = times(rows, revision, oldest);
       HistoryRangeResponse.Builder response =
           HistoryRangeResponse.newBuilder()
               .setAt(moment(revision, times[rows.size()]))
-              .setOldest(moment(oldest, times[rows.size() + 1]));
+              .setOldest(moment(oldest, times[rows.size() + 1]))
+              .setExcluded(moments.excluded(revision, wanted.range(), view));
       rows.forEach(response::addRows);
       History.Cursor last = found.first(rows.size()).last();
       return last == null ? response : response.setMore(true).setNextKey(last.nextKey());
@@ -316,7 +317,7 @@ public final class HistoryStore {
                 .explain(found.rows(), rows);
       }
       requireAllSince(since, wanted, view);
-      long oldest = moments.oldest(view);
+      long oldest = moments.oldest(view, wanted.range());
       long[] times = times(rows, oldest);
       HistoryChangesResponse.Builder response =
           HistoryChangesResponse.newBuilder()

@@ -7,10 +7,12 @@ import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
+import dev.rowan.proto.rowanpb.ExcludedKeys;
 import dev.rowan.proto.rowanpb.HistoryActivityRequest;
 import dev.rowan.proto.rowanpb.HistoryActivityResponse;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.store.host.Clock;
+import dev.rowan.store.index.ClusterPrefix;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.model.HistoryExclusions;
@@ -18,6 +20,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -187,15 +190,34 @@ final class RevisionTimes {
 
   /** Returns the oldest revision whose state is complete, apart from excluded keys. */
   long oldest(KeyIndexView view) throws LogException {
-    return oldest(view.compactRevision());
+    return oldest(view.compactRevision(), History.State::completeFrom);
+  }
+
+  /** Like {@link #oldest(KeyIndexView)}, for a range whose keys may have a shorter history. */
+  long oldest(KeyIndexView view, KeyRange range) throws LogException {
+    return oldest(
+        view.compactRevision(),
+        state ->
+            state.gaps().stream()
+                .filter(gap -> delays(gap, range))
+                .mapToLong(History.Gap::until)
+                .reduce(state.completeFrom(), Math::max));
+  }
+
+  private static boolean delays(History.Gap gap, KeyRange range) {
+    return switch (gap.kind()) {
+      case SHORTENED -> HistoryExclusions.overlaps(range, gap.prefix());
+      case OMITTED -> HistoryExclusions.within(range, gap.prefix());
+      case OMITTED_KEY -> range.equals(KeyRange.of(gap.prefix(), ByteString.EMPTY));
+    };
   }
 
   /**
-   * Measures how far back the history reaches. The oldest revision has a timestamp only if the
-   * history has recorded it, and has therefore lost whatever it had recorded before.
+   * Measures how far back the history reaches for all clusters. The oldest revision has a timestamp
+   * only if the history has recorded it, and has therefore lost whatever it had recorded before.
    */
   HistoryReach reach(Head head) throws LogException {
-    long oldest = oldest(head.compactRevision());
+    long oldest = oldest(head.compactRevision(), History.State::unshortenedFrom);
     long lostMillis = oldest > FIRST ? times(new long[] {oldest})[0] : 0;
     if (lostMillis > 0 && config != null) {
       long ageMillis = clock.millis() - lostMillis;
@@ -205,10 +227,11 @@ final class RevisionTimes {
     return new HistoryReach(first > head.revision() ? 0 : times(new long[] {first})[0], false);
   }
 
-  private long oldest(long compactRevision) throws LogException {
+  private long oldest(long compactRevision, ToLongFunction<History.State> start)
+      throws LogException {
     History history = log.history();
     long inLog = Math.max(FIRST, compactRevision);
-    return history == null ? inLog : Math.clamp(history.state().completeFrom(), FIRST, inLog);
+    return history == null ? inLog : Math.clamp(start.applyAsLong(history.state()), FIRST, inLog);
   }
 
   /**
@@ -220,13 +243,13 @@ final class RevisionTimes {
       return;
     }
     History history = log.history();
-    if (history != null && HistoryExclusions.of(history).excludes(range)) {
+    if (history != null && new HistoryExclusions(history.state().excluded()).excludes(range)) {
       throw HistoryRejection.outOfRange(
           "the history of these keys is not kept: they are too long, or match "
               + "--history-exclude. The oldest revision that can be read is "
               + view.compactRevision());
     }
-    long oldest = oldest(view);
+    long oldest = oldest(view, range);
     if (revision < oldest) {
       throw beforeHistoryError("revision " + revision, oldest);
     }
@@ -273,7 +296,21 @@ final class RevisionTimes {
     History history = log.history();
     return history == null || revision >= view.compactRevision()
         ? List.of()
-        : history.state().excluded();
+        : HistoryExclusions.of(history, revision, KeyRange.all()).excluded();
+  }
+
+  /** Returns the exclusions that concern a range. Those of other tenants stay private. */
+  ExcludedKeys excluded(long revision, KeyRange range, KeyIndexView view) throws LogException {
+    History history = log.history();
+    if (history == null) {
+      return ExcludedKeys.getDefaultInstance();
+    }
+    // A cluster's prefixes are stored only once one of their rows has been dropped.
+    ByteString root = ClusterPrefix.orDefault(ByteString.copyFrom(range.from()), view);
+    return HistoryExclusions.of(history, revision, range)
+        .and(config == null ? List.of() : config.excludedWith(root))
+        .overlapping(range)
+        .message();
   }
 
   /**

@@ -27,6 +27,7 @@ public record RunningHistory(HistoryStore reader, HistoryExpiry expiry) {
     var expiry =
         new HistoryExpiry(
             parts.log(),
+            parts.index(),
             config,
             parts.sequencer(),
             parts::foundNoSpace,

@@ -63,7 +63,8 @@ final class StateReader {
     TimeLimit time = TimeLimit.of(search);
     boolean compacted = revision < view.compactRevision();
     History history = compacted ? log.history() : null;
-    Predicate<byte[]> retained = compacted ? HistoryExclusions.of(history)::retains : _ -> true;
+    Predicate<byte[]> retained =
+        compacted ? HistoryExclusions.of(history, revision, wanted.range())::retains : _ -> true;
     Predicate<byte[]> filter =
         wanted.range().single() ? wanted::passes : retained.and(wanted::passes);
     List<KeyRow> found = new ArrayList<>();

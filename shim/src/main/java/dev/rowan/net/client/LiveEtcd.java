@@ -1,5 +1,6 @@
 package dev.rowan.net.client;
 
+import com.google.protobuf.ByteString;
 import dev.rowan.base.command.CommandException;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.HostPort;
@@ -9,18 +10,26 @@ import dev.rowan.net.tls.AllowedCertificates;
 import dev.rowan.pem.PemFiles;
 import dev.rowan.proto.etcdserverpb.AuthGrpc;
 import dev.rowan.proto.etcdserverpb.AuthenticateRequest;
+import dev.rowan.proto.etcdserverpb.Compare;
 import dev.rowan.proto.etcdserverpb.HashKVRequest;
 import dev.rowan.proto.etcdserverpb.HashKVResponse;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.rowan.proto.etcdserverpb.MaintenanceGrpc;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
+import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.SnapshotRequest;
 import dev.rowan.proto.etcdserverpb.SnapshotResponse;
 import dev.rowan.proto.etcdserverpb.StatusRequest;
+import dev.rowan.proto.etcdserverpb.TxnRequest;
+import dev.rowan.proto.etcdserverpb.TxnResponse;
+import dev.rowan.proto.rowanpb.DiagnosticsGrpc;
+import dev.rowan.proto.rowanpb.ServerStatus;
+import dev.rowan.proto.rowanpb.ServerStatusRequest;
 import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
 import io.grpc.ClientInterceptors;
@@ -263,12 +272,62 @@ public final class LiveEtcd implements AutoCloseable {
             .range(request));
   }
 
-  public LeaseTimeToLiveResponse lease(long id) {
-    LeaseTimeToLiveRequest request = LeaseTimeToLiveRequest.newBuilder().setID(id).build();
+  /**
+   * Returns the TTL with which a lease was granted, or 0 if it has expired. kine doesn't support
+   * this query, but its lease IDs are their TTLs.
+   */
+  public long grantedSeconds(long lease) {
+    LeaseTimeToLiveRequest request = LeaseTimeToLiveRequest.newBuilder().setID(lease).build();
+    try {
+      LeaseTimeToLiveResponse found =
+          call(on ->
+              LeaseGrpc.newBlockingStub(on)
+                  .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+                  .leaseTimeToLive(request));
+      return found.getTTL() < 0 ? 0 : found.getGrantedTTL();
+    } catch (StatusRuntimeException e) {
+      if (isUnsupported(e.getStatus())) {
+        return lease;
+      }
+      throw e;
+    }
+  }
+
+  /** Grants a lease, and returns its ID. */
+  public long grant(long seconds) {
+    LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setTTL(seconds).build();
     return call(on ->
-        LeaseGrpc.newBlockingStub(on)
+            LeaseGrpc.newBlockingStub(on)
+                .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+                .leaseGrant(request))
+        .getID();
+  }
+
+  public TxnResponse txn(TxnRequest txn) {
+    return call(on ->
+        KVGrpc.newBlockingStub(on).withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS).txn(txn));
+  }
+
+  /** Returns a Rowan server's status, as far as the user may see it. */
+  public ServerStatus diagnose() {
+    return call(on ->
+        DiagnosticsGrpc.newBlockingStub(on)
             .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
-            .leaseTimeToLive(request));
+            .status(ServerStatusRequest.getDefaultInstance()));
+  }
+
+  /** Executes an operation if a key still has the given mod revision, which is 0 for no key. */
+  public TxnResponse ifUnchanged(ByteString key, long modRevision, RequestOp operation) {
+    TxnRequest txn =
+        TxnRequest.newBuilder()
+            .addCompare(
+                Compare.newBuilder()
+                    .setKey(key)
+                    .setTarget(Compare.CompareTarget.MOD)
+                    .setModRevision(modRevision))
+            .addSuccess(operation)
+            .build();
+    return txn(txn);
   }
 
   /** Requests a snapshot, which the caller then reads in chunks. */

@@ -268,8 +268,8 @@ public enum Flag {
   HISTORY_EXCLUDE(
       HISTORY,
       PREFIXES,
-      "/registry/events/,/registry/leases/,/registry/masterleases/,/registry/peerserverleases/",
-      "Prefixes of keys whose history is not kept."),
+      "*/events/,*/leases/,*/masterleases/,*/peerserverleases/",
+      "Prefixes of keys whose history is not kept; */ stands for each cluster's prefix."),
 
   BACKUP_URL(
       BACKUP,

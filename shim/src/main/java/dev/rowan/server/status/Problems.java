@@ -206,8 +206,13 @@ final class Problems {
                 + " of its limit of "
                 + size(owner.getLimitBytes())
                 + ".",
-            "Delete keys there, or raise its limit in --quota-limits.");
+            "Delete keys there, or raise its limit with rowan limit.");
       }
+    }
+    if (quota.getIgnoredLimits() > 0) {
+      add(
+          "The store has limits for prefixes, but this server doesn't enforce them.",
+          "Start it with --quota-policy fair, or run etcdctl del --prefix rowan/limits/.");
     }
     long secondsLeft = (long) quota.getSecondsLeft();
     if (quota.hasFastest()

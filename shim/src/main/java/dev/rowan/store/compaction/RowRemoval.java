@@ -1,5 +1,7 @@
 package dev.rowan.store.compaction;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.common.base.Stopwatch;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
@@ -14,7 +16,7 @@ import dev.rowan.store.log.LogWriter;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** Deletes rows from the log, or moves them into the history, between two batches. Thread-safe. */
@@ -29,7 +31,7 @@ public final class RowRemoval implements AutoCloseable {
   /** The history that receives pruned rows, or null if they are deleted. */
   private volatile @Nullable History history;
 
-  private volatile Predicate<byte[]> keptKeys = _ -> false;
+  private volatile @Nullable KeptKeys keptKeys;
 
   /**
    * The result of {@link #prune}.
@@ -57,7 +59,7 @@ public final class RowRemoval implements AutoCloseable {
    * Retains the pruned rows of some keys in the history. Must be called before the sequencer
    * starts.
    */
-  public void retainInHistory(History kept, Predicate<byte[]> keys) {
+  public void retainInHistory(History kept, KeptKeys keys) {
     history = kept;
     keptKeys = keys;
     sequencer.enableTimestamps();
@@ -117,7 +119,8 @@ public final class RowRemoval implements AutoCloseable {
   }
 
   boolean keeps(byte[] key) {
-    return keptKeys.test(key);
+    KeptKeys keys = keptKeys;
+    return keys != null && keys.test(key);
   }
 
   /**
@@ -129,6 +132,9 @@ public final class RowRemoval implements AutoCloseable {
     if (kept == null || ends == null) {
       revisionLog.prune(ids);
       return ids.length;
+    }
+    if (LongStream.of(ends).anyMatch(end -> end == 0)) {
+      kept.exclude(requireNonNull(keptKeys).dropped());
     }
     return ids.length > 0 ? kept.move(ids, ends) : 0;
   }

@@ -77,8 +77,16 @@ public final class FairQuota {
       Clock clock) {
     rules =
         List.of(
-            new FairRule(Measure.STORAGE, storage, limits, index, baseline, shrinking, clock),
-            new FairRule(Measure.MEMORY, memory, Map.of(), index, baseline, shrinking, clock));
+            new FairRule(
+                Measure.STORAGE,
+                storage,
+                new PrefixLimits(limits, true),
+                index,
+                baseline,
+                shrinking,
+                clock),
+            new FairRule(
+                Measure.MEMORY, memory, PrefixLimits.NONE, index, baseline, shrinking, clock));
   }
 
   /** Returns the part of a limit that is open to writes without an exemption. */

@@ -15,7 +15,6 @@ import dev.rowan.store.quota.FairQuota.Batch;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -63,7 +62,7 @@ final class FairRule {
   private static final int COMPACTION_GAIN_DIVISOR = 64;
 
   private final long quotaBytes;
-  private final Map<KeyOwner, Long> limits = new LinkedHashMap<>();
+  private final PrefixLimits limits;
   private final Measure measure;
   private final KeyIndex index;
   private final Baseline baseline;
@@ -91,20 +90,19 @@ final class FairRule {
   /**
    * Creates the rule.
    *
-   * @param limits the maximum number of bytes under each prefix
    * @param shrinking returns true while the store's size doesn't reflect the last compaction yet
    */
   FairRule(
       Measure measure,
       FairQuota.Space space,
-      Map<ByteString, Long> limits,
+      PrefixLimits limits,
       KeyIndex index,
       Baseline baseline,
       BooleanSupplier shrinking,
       Clock clock) {
     this.measure = measure;
     this.quotaBytes = space.bytesMax();
-    limits.forEach((prefix, bytes) -> this.limits.put(new KeyOwner(prefix, false), bytes));
+    this.limits = limits;
     this.index = index;
     this.compactRevision = index.view().compactRevision();
     this.baseline = baseline;
@@ -130,7 +128,7 @@ final class FairRule {
     KeyIndexView view = batch.view();
     long usedBytes = usedBytes(view);
     updateBaseline(usedBytes, batch);
-    if (limits.isEmpty() && staysBelowNearLevel(puts, usedBytes)) {
+    if (limits.isEmpty(view) && staysBelowNearLevel(puts, usedBytes)) {
       cachedOffenders = null;
       return;
     }
@@ -213,14 +211,12 @@ final class FairRule {
    */
   private QuotaRefusals.@Nullable Reason overLimit(
       PutRequest put, long costBytes, Map<KeyOwner, Long> added, KeyIndexView view) {
-    for (Map.Entry<KeyOwner, Long> limit : limits.entrySet()) {
-      KeyOwner owner = limit.getKey();
-      if (put.getKey().startsWith(owner.prefix())) {
-        long bytes = owner.bytes(view).kept();
-        long excess = bytes + added.merge(owner, costBytes, Long::sum) - limit.getValue();
-        if (excess > 0 && !isNeededLease(put, excess, limit.getValue(), view)) {
-          return new QuotaRefusals.OverLimit(owner, bytes, limit.getValue());
-        }
+    for (Map.Entry<ByteString, Long> limit : limits.of(put.getKey(), view).entrySet()) {
+      KeyOwner owner = new KeyOwner(limit.getKey(), false);
+      long bytes = owner.bytes(view).kept();
+      long excess = bytes + added.merge(owner, costBytes, Long::sum) - limit.getValue();
+      if (excess > 0 && !isNeededLease(put, excess, limit.getValue(), view)) {
+        return new QuotaRefusals.OverLimit(owner, bytes, limit.getValue());
       }
     }
     return null;
@@ -394,9 +390,10 @@ final class FairRule {
 
   /** Returns whether any prefix is near its limit. May be called from any thread. */
   boolean isNearALimit(KeyIndexView view) {
-    return limits.entrySet().stream()
-        .anyMatch(
-            limit -> limit.getKey().bytes(view).kept() >= QuotaLevel.NEAR.of(limit.getValue()));
+    return limits.all(view).entrySet().stream()
+        .anyMatch(limit ->
+            new KeyOwner(limit.getKey(), false).bytes(view).kept()
+                >= QuotaLevel.NEAR.of(limit.getValue()));
   }
 
   /**
@@ -432,13 +429,16 @@ final class FairRule {
             }
           });
     }
-    limits.forEach((owner, limitBytes) -> {
-      QuotaOwner limited =
-          owner.message(owner.bytes(view).kept()).setLimitBytes(limitBytes).build();
-      state.addLimited(limited);
-      if (limited.getBytes() >= Math.min(limitBytes, refusals.refusedAtBytes(owner))) {
-        state.addRefused(limited);
-      }
-    });
+    limits
+        .all(view)
+        .forEach((prefix, limitBytes) -> {
+          KeyOwner owner = new KeyOwner(prefix, false);
+          QuotaOwner limited =
+              owner.message(owner.bytes(view).kept()).setLimitBytes(limitBytes).build();
+          state.addLimited(limited);
+          if (limited.getBytes() >= Math.min(limitBytes, refusals.refusedAtBytes(owner))) {
+            state.addRefused(limited);
+          }
+        });
   }
 }

@@ -43,7 +43,7 @@ final class QuotaRefusals {
     }
   }
 
-  /** The write would exceed a limit set by {@code --quota-limits}. */
+  /** The write would exceed the limit of a prefix. */
   record OverLimit(KeyOwner owner, long bytes, long limitBytes) implements Reason {}
 
   /**
@@ -111,7 +111,7 @@ final class QuotaRefusals {
                   size(quotaBytes),
                   REMEDY);
       case OverLimit(var owner, long bytes, long limitBytes) ->
-          "this write would exceed the limit of %s for %s, which holds %s with old revisions. %s, or when --quota-limits is raised"
+          "this write would exceed the limit of %s for %s, which holds %s with old revisions. %s, or when rowan limit raises the limit"
               .formatted(size(limitBytes), owner.text(), size(bytes), REMEDY);
       case Cleanup(var offence) ->
           "%s has filled the store up to its reserve, and has no room left for updates (it holds %s%% of the store, quota %s). Remove the finalizers of its objects, delete other data, or raise --quota-backend-bytes"

@@ -91,6 +91,8 @@ public final class QuotaReport {
     Usage now = usage();
     if (fair != null) {
       fair.report(state);
+    } else {
+      state.setIgnoredLimits(PrefixLimits.countStored(index.view()));
     }
     if (!enforced.getAsBoolean()) {
       state.clearRefused().clearFull();

@@ -103,6 +103,7 @@ class HistoryExpiryTest {
       SteadyClock clock) {
     return new HistoryExpiry(
         store.log,
+        store.state.index(),
         config,
         store.sequencer,
         store.writer.health()::foundNoSpace,

@@ -1,5 +1,7 @@
 package dev.rowan.store.commit;
 
+import static org.awaitility.Awaitility.await;
+
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.base.memory.MemoryPool;
@@ -17,12 +19,15 @@ import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.auth.AuthStore;
 import dev.rowan.store.auth.SimpleTokens;
+import dev.rowan.store.compaction.KeptKeys;
 import dev.rowan.store.compaction.RowRemoval;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.index.Garbage;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.log.LogHealth;
 import dev.rowan.store.log.LogWriter;
+import dev.rowan.store.model.HistoryConfig;
+import dev.rowan.store.model.HistoryExclusions;
 import dev.rowan.store.request.Command;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,6 +45,9 @@ import org.junit.jupiter.api.Assertions;
 
 /** A SQLite-backed store that a test can write to, compact and prune step by step. */
 public final class SmallStore implements AutoCloseable {
+  private static final HistoryConfig KEEP_ALL =
+      new HistoryConfig(Duration.ofDays(1), Long.MAX_VALUE, new HistoryExclusions(List.of()));
+
   public static final long MEMBER = 9;
   private static final Duration CALL_MAX = Duration.ofSeconds(30);
 
@@ -98,7 +106,7 @@ public final class SmallStore implements AutoCloseable {
     removal = new RowRemoval(log, state, sequencer, writer, host);
     state.setListener((view, changes) -> listener.accept(view, changes));
     if (history != null) {
-      removal.retainInHistory(history, _ -> true);
+      removal.retainInHistory(history, new KeptKeys(KEEP_ALL, state.index()));
     }
     sequencer.start();
   }

@@ -163,36 +163,56 @@ public final class ArchiveRestore {
     return parent == null || Files.exists(directory) ? directory : nearestExistingDirectory(parent);
   }
 
-  /** Exports a point in time to a new snapshot file, and returns a description of the result. */
-  public static String export(ArchiveConfig from, @Nullable Moment at, Path file, Progress progress)
+  /** Reads a point in time while its temporary files exist. */
+  public interface ImageUse<R> {
+    /**
+     * @param state describes the point in time
+     * @param warning says why later writes may be missing; empty if there is no such doubt
+     */
+    R of(ArchiveImage image, String state, String warning)
+        throws IOException, LogException, CommandException;
+  }
+
+  /** Downloads a point in time into a directory, and passes it on. */
+  public static <R> R read(
+      ArchiveConfig from, @Nullable Moment at, Path directory, Progress progress, ImageUse<R> use)
       throws CommandException {
-    Path directory = Export.directoryOfNew(file);
     try (Archive archive = from.openForCommand()) {
       RestoreChain chain = RestoreChain.find(archive, at);
       if (chain == null) {
         throw empty(archive);
       }
-      try (var image = ArchiveImage.download(archive, chain, directory, progress.firstHalf())) {
-        Export.Scan scan =
-            visitor -> {
-              var _ = visitor.head(image.head());
-              image.meta().forEach(visitor::meta);
-              image.rows(visitor::row, progress.secondHalf());
-            };
-        var content = new Export.Content(image.head().clusterId(), image.bytes(), null, scan);
-        long bytes = Export.write(content, file, _ -> {});
-        return "exported the state of "
-            + chain
-            + " to "
-            + file
-            + ": "
-            + bytes
-            + " bytes\n"
-            + warning(archive, at, chain);
+      try (var image = ArchiveImage.download(archive, chain, directory, progress)) {
+        return use.of(image, chain.toString(), warning(archive, at, chain));
       }
+    } catch (LogException e) {
+      throw new CommandException(String.valueOf(e.getMessage()), e);
     } catch (IOException e) {
       throw failure(e);
     }
+  }
+
+  /** Exports a point in time to a new snapshot file, and returns a description of the result. */
+  public static String export(ArchiveConfig from, @Nullable Moment at, Path file, Progress progress)
+      throws CommandException {
+    return read(
+        from,
+        at,
+        Export.directoryOfNew(file),
+        progress.firstHalf(),
+        (image, state, warning) -> {
+          Export.Scan scan =
+              visitor -> {
+                var _ = visitor.head(image.head());
+                image.meta().forEach(visitor::meta);
+                image.rows(visitor::row, progress.secondHalf());
+              };
+          var content =
+              new Export.Content(image.head().clusterId(), image.bytes(), null, null, scan);
+          long bytes = Export.write(content, file, _ -> {});
+          return "exported the state of %s to %s: %s bytes\n".formatted(state, file, bytes)
+              + warning;
+        });
   }
 
   static CommandException empty(Archive archive) {

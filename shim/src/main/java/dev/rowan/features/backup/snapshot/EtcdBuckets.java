@@ -13,6 +13,7 @@ final class EtcdBuckets {
   static final ByteString CONF_STATE = ByteString.copyFromUtf8("confState");
   static final ByteString CONSISTENT_INDEX = ByteString.copyFromUtf8("consistent_index");
   static final ByteString FINISHED_COMPACT = ByteString.copyFromUtf8("finishedCompactRev");
+  static final ByteString ROWAN_SCOPE = ByteString.copyFromUtf8("rowanScope");
   static final ByteString SCHEDULED_COMPACT = ByteString.copyFromUtf8("scheduledCompactRev");
   static final ByteString STORAGE_VERSION = ByteString.copyFromUtf8("storageVersion");
   static final ByteString TERM = ByteString.copyFromUtf8("term");

@@ -14,6 +14,7 @@ import dev.rowan.features.history.HistoryRejection;
 import dev.rowan.features.history.HistoryStore;
 import dev.rowan.features.quorum.StoppedStore;
 import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.proto.rowanpb.SnapshotScope;
 import dev.rowan.store.model.StoreView;
 import dev.rowan.support.Digests;
 import dev.rowan.support.FileErrors;
@@ -68,7 +69,11 @@ public final class Export {
       Scan scan = image == null ? visitor -> log.scan(Long.MAX_VALUE, visitor) : image::scan;
       var content =
           new Content(
-              log.head().clusterId(), log.size().bytesInUse(), image == null ? view : null, scan);
+              log.head().clusterId(),
+              log.size().bytesInUse(),
+              image == null ? view : null,
+              image == null ? null : image.scope(),
+              scan);
       long bytes = write(content, file, row -> progress.at(row.revision(), view.revision()));
       return new Report(bytes, view.revision(), view.liveRows().count());
     } catch (LogException e) {
@@ -89,8 +94,14 @@ public final class Export {
    * @param bytes the approximate size of the store
    * @param view used to skip the rows that a compaction made unreadable and to detect missing rows;
    *     null to keep all rows
+   * @param scope null if the content is a whole store
    */
-  public record Content(long clusterId, long bytes, @Nullable StoreView view, Scan scan) {}
+  public record Content(
+      long clusterId,
+      long bytes,
+      @Nullable StoreView view,
+      @Nullable SnapshotScope scope,
+      Scan scan) {}
 
   /** Checks that a file doesn't exist yet, and returns its parent directory. */
   public static Path directoryOfNew(Path file) throws CommandException {
@@ -113,6 +124,7 @@ public final class Export {
       long cluster = content.clusterId();
       Identity identity = Identity.of(cluster, Identity.memberId(cluster, "default"), TERM);
       SnapshotFile snapshot = new SnapshotFile(temp, content.view(), identity);
+      snapshot.setScope(content.scope());
       content.scan().run(new ObservedScan(snapshot, _ -> {}, written));
       snapshot.finish();
       return copyTo(temp.channel(), directory, file);

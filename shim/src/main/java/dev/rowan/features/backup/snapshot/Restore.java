@@ -151,7 +151,7 @@ public final class Restore {
     }
   }
 
-  private static CommandException unreadable(String file, IOException e) {
+  static CommandException unreadable(String file, IOException e) {
     return e instanceof DamagedException
         ? new CommandException(file + " cannot be restored: " + e.getMessage(), e)
         : new CommandException("reading " + file + ": " + FileErrors.describe(e), e);

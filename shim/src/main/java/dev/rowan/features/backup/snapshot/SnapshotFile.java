@@ -11,6 +11,7 @@ import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
 import dev.rowan.features.backup.snapshot.bolt.BoltBucket;
 import dev.rowan.features.backup.snapshot.bolt.BoltWriter;
+import dev.rowan.proto.rowanpb.SnapshotScope;
 import dev.rowan.store.model.RowChecksum;
 import dev.rowan.store.model.StoreView;
 import java.io.IOException;
@@ -50,6 +51,7 @@ final class SnapshotFile implements LogScans.ScanVisitor {
   private long revisionWithoutRow;
 
   private ExpectedRows expected = ExpectedRows.NONE;
+  private @Nullable SnapshotScope scope;
 
   /**
    * Creates a snapshot file.
@@ -62,6 +64,11 @@ final class SnapshotFile implements LogScans.ScanVisitor {
     this.temp = temp;
     this.file = new BoltWriter(temp.channel());
     this.keys = this.file.bucket(EtcdBuckets.KEY);
+  }
+
+  /** Marks the file as partial, unless the scope is null. Such a file is always compacted. */
+  void setScope(@Nullable SnapshotScope scope) {
+    this.scope = scope;
   }
 
   @Override
@@ -87,6 +94,9 @@ final class SnapshotFile implements LogScans.ScanVisitor {
     if (head.compactRevision() > 0) {
       ByteString compacted = new RevisionKey(head.compactRevision(), 0, false).encode();
       meta.put(EtcdBuckets.FINISHED_COMPACT, compacted);
+      if (scope != null) {
+        meta.put(EtcdBuckets.ROWAN_SCOPE, scope.toByteString());
+      }
       meta.put(EtcdBuckets.SCHEDULED_COMPACT, compacted);
     }
     meta.put(EtcdBuckets.STORAGE_VERSION, FILE_VERSION);

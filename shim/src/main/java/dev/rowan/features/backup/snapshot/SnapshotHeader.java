@@ -1,10 +1,12 @@
 package dev.rowan.features.backup.snapshot;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rowan.base.command.CommandException;
 import dev.rowan.base.etcd.Version;
 import dev.rowan.features.backup.snapshot.bolt.BoltReader;
 import dev.rowan.features.backup.snapshot.bolt.DamagedException;
+import dev.rowan.proto.rowanpb.SnapshotScope;
 import java.io.IOException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -13,8 +15,9 @@ import java.util.regex.Pattern;
  * The metadata that a restore needs from a snapshot file.
  *
  * @param compactRevision the compact revision, or -1 if the store was never compacted
+ * @param scope the default instance unless the file was exported from part of a store
  */
-record SnapshotHeader(long compactRevision) {
+record SnapshotHeader(long compactRevision, SnapshotScope scope) {
   private static final Pattern VERSION = Pattern.compile("(\\d{1,6})\\.(\\d{1,6})\\..*");
 
   /**
@@ -30,11 +33,12 @@ record SnapshotHeader(long compactRevision) {
     }
     HeaderVisitor reading = new HeaderVisitor();
     file.forEach(EtcdBuckets.META, reading);
-    return new SnapshotHeader(reading.compactRevision);
+    return new SnapshotHeader(reading.compactRevision, reading.scope);
   }
 
   private static final class HeaderVisitor implements BoltReader.Visitor<CommandException> {
     private long compactRevision = -1;
+    private SnapshotScope scope = SnapshotScope.getDefaultInstance();
 
     /**
      * Treats a scheduled compaction like a finished one, even if it hasn't deleted all its rows
@@ -46,6 +50,12 @@ record SnapshotHeader(long compactRevision) {
         compactRevision = Math.max(compactRevision, RevisionKey.parse(value).revision());
       } else if (key.equals(EtcdBuckets.STORAGE_VERSION)) {
         checkVersion(value.toStringUtf8());
+      } else if (key.equals(EtcdBuckets.ROWAN_SCOPE)) {
+        try {
+          scope = SnapshotScope.parseFrom(value.toByteArray());
+        } catch (InvalidProtocolBufferException e) {
+          throw new DamagedException("it is damaged: the record of its prefix cannot be read");
+        }
       }
     }
 

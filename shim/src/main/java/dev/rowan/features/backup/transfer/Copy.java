@@ -13,6 +13,7 @@ import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.features.backup.snapshot.Restore;
 import dev.rowan.features.backup.snapshot.RestoreReport;
 import dev.rowan.features.backup.snapshot.RestoreTarget;
+import dev.rowan.features.backup.snapshot.RowSink;
 import dev.rowan.features.backup.snapshot.SnapshotBucket;
 import dev.rowan.features.history.HistoryImage;
 import dev.rowan.features.history.HistoryRejection;
@@ -43,8 +44,26 @@ public final class Copy {
                 ? StoppedStore.open(from, from.spoolDirectory())
                 : StoppedStore.openPast(from);
         RestoreTarget target = RestoreTarget.open(to)) {
-      RevisionLog source = store.log();
-      CopyVisitor reading = new CopyVisitor(target, progress);
+      Head head = read(store.log(), at, target::add, target::add, progress);
+      return target.finish(head.revision(), head.compactRevision());
+    } catch (LogException e) {
+      throw new CommandException(Restore.explain(e, to.toString()), e);
+    } catch (StatusRuntimeException e) {
+      throw new CommandException(HistoryRejection.messageOf(e), e);
+    }
+  }
+
+  /** Receives the meta rows that a snapshot would contain. */
+  interface MetaSink {
+    void add(MetaRow row) throws LogException;
+  }
+
+  /** Reads a store, checks that no revision is missing, and returns its head. */
+  static Head read(
+      RevisionLog source, @Nullable Moment at, RowSink rows, MetaSink meta, Progress progress)
+      throws LogException {
+    try {
+      CopyVisitor reading = new CopyVisitor(rows, meta, progress);
       if (at == null) {
         source.scan(Long.MAX_VALUE, reading);
       } else {
@@ -55,13 +74,9 @@ public final class Copy {
         throw new IllegalStateException("the scan did not report a head");
       }
       reading.continuity.end(head.revision());
-      return target.finish(head.revision(), head.compactRevision());
+      return head;
     } catch (Aborted e) {
-      throw new CommandException(Restore.explain(e.why, to.toString()), e.why);
-    } catch (LogException e) {
-      throw new CommandException(Restore.explain(e, to.toString()), e);
-    } catch (StatusRuntimeException e) {
-      throw new CommandException(HistoryRejection.messageOf(e), e);
+      throw e.why;
     }
   }
 
@@ -81,14 +96,16 @@ public final class Copy {
   }
 
   private static final class CopyVisitor implements LogScans.ScanVisitor {
-    private final RestoreTarget target;
+    private final RowSink rows;
+    private final MetaSink meta;
     private final Progress progress;
     private @Nullable Head head;
     private long revision;
     private ContinuityCheck continuity = new ContinuityCheck(1);
 
-    private CopyVisitor(RestoreTarget target, Progress progress) {
-      this.target = target;
+    private CopyVisitor(RowSink rows, MetaSink meta, Progress progress) {
+      this.rows = rows;
+      this.meta = meta;
       this.progress = progress;
     }
 
@@ -103,14 +120,14 @@ public final class Copy {
     @Override
     public void meta(MetaRow row) {
       if (SnapshotBucket.of(row.bucket()) != null) {
-        unchecked(() -> target.add(row));
+        unchecked(() -> meta.add(row));
       }
     }
 
     @Override
     public void row(LogRow row) {
       unchecked(() -> continuity.next(row.id()));
-      unchecked(() -> target.add(row));
+      unchecked(() -> rows.add(row));
       progress.at(row.revision(), revision);
     }
   }

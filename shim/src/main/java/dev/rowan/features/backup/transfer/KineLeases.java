@@ -16,7 +16,7 @@ import java.util.Map;
  * spread over several leases, because a lease's keys are deleted in one revision, which must fit in
  * memory. The first lease for each TTL keeps kine's ID, so that clients can keep using it.
  */
-final class KineLeases {
+public final class KineLeases {
   /** The number of keys that kube-apiserver attaches to one lease by default. */
   private static final int KEYS_MAX = 1_000;
 
@@ -27,7 +27,7 @@ final class KineLeases {
   private final List<MetaRow> rows = new ArrayList<>();
 
   /** Returns a row of kine's table with the ID of its new lease, if it has a TTL. */
-  LogRow attach(LogRow row) {
+  public LogRow attach(LogRow row) {
     long seconds = row.leaseId();
     if (seconds == 0) {
       return row;
@@ -41,7 +41,7 @@ final class KineLeases {
   }
 
   /** Returns the rows of the leases that keys have been attached to. */
-  List<MetaRow> rows() {
+  public List<MetaRow> rows() {
     return rows;
   }
 }

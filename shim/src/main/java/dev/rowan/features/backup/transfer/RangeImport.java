@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import dev.rowan.base.command.CommandException;
 import dev.rowan.base.command.Progress;
 import dev.rowan.base.command.TempFile;
-import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
@@ -14,8 +13,7 @@ import dev.rowan.features.backup.snapshot.Restore;
 import dev.rowan.features.backup.snapshot.RestoreReport;
 import dev.rowan.features.backup.snapshot.RestoreTarget;
 import dev.rowan.net.client.LiveEtcd;
-import dev.rowan.proto.etcdserverpb.RangeRequest;
-import dev.rowan.proto.etcdserverpb.RangeResponse;
+import dev.rowan.net.client.RangePages;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.store.model.LeaseRows;
 import dev.rowan.support.FileErrors;
@@ -33,15 +31,7 @@ import java.util.TreeMap;
  * compacted at that revision. The keys are buffered in a temporary file, because etcd returns them
  * in key order while the store requires revision order. Not thread-safe.
  */
-final class RangeImport {
-  private static final ByteString LOWEST_KEY = ByteString.copyFrom(new byte[] {0});
-
-  /**
-   * The number of keys per page. With the largest values that etcd accepts by default, a page is
-   * 150 MB.
-   */
-  private static final int PAGE_KEYS = 100;
-
+public final class RangeImport {
   /** The location of a key in the temporary file. */
   private record BufferedKey(long modRevision, long position, int bytes) {}
 
@@ -78,30 +68,10 @@ final class RangeImport {
   }
 
   private void collect(ByteString prefix) throws IOException {
-    ByteString end = KeyRange.endOf(prefix);
-    ByteString from = prefix.isEmpty() ? LOWEST_KEY : prefix;
-    boolean more = true;
-    while (more) {
-      RangeResponse page =
-          etcd.range(
-              RangeRequest.newBuilder()
-                  .setKey(from)
-                  .setRangeEnd(end)
-                  .setRevision(revision)
-                  .setLimit(PAGE_KEYS)
-                  .build());
-      if (revision == 0) {
-        revision = page.getHeader().getRevision();
-      }
-      for (KeyValue kv : page.getKvsList()) {
-        store(kv);
-      }
-      long left = page.getCount() - page.getKvsCount();
-      progress.at(buffered.size(), buffered.size() + Math.max(0, left));
-      more = page.getMore() && page.getKvsCount() > 0;
-      if (more) {
-        from = page.getKvs(page.getKvsCount() - 1).getKey().concat(LOWEST_KEY);
-      }
+    RangePages keys = new RangePages(etcd, prefix, true, progress);
+    revision = keys.revision();
+    for (KeyValue kv = keys.next(); kv != null; kv = keys.next()) {
+      store(kv);
     }
   }
 
@@ -110,7 +80,8 @@ final class RangeImport {
     buffered.add(new BufferedKey(kv.getModRevision(), temp.channel().position(), bytes.length));
     temp.write(ByteBuffer.wrap(bytes));
     if (kv.getLease() != 0 && !leaseSeconds.containsKey(kv.getLease())) {
-      leaseSeconds.put(kv.getLease(), ttlSeconds(kv.getLease()));
+      // The lease may have expired since its keys were read.
+      leaseSeconds.put(kv.getLease(), Math.max(1, etcd.grantedSeconds(kv.getLease())));
     }
   }
 
@@ -151,7 +122,8 @@ final class RangeImport {
     return bytes.array();
   }
 
-  private static LogRow row(long id, KeyValue kv) {
+  /** Converts a key that a server has returned. */
+  public static LogRow row(long id, KeyValue kv) {
     return new LogRow(
         id,
         kv.getKey(),
@@ -160,21 +132,5 @@ final class RangeImport {
         // kine doesn't report versions, so a missing version defaults to 1.
         Math.max(1, kv.getVersion()),
         kv.getLease());
-  }
-
-  /**
-   * Returns the TTL of a lease. kine doesn't support lease queries, but its lease IDs are their
-   * TTLs.
-   */
-  private long ttlSeconds(long lease) {
-    try {
-      // etcd returns -1 if the lease has expired since its keys were read.
-      return Math.max(1, etcd.lease(lease).getGrantedTTL());
-    } catch (StatusRuntimeException e) {
-      if (LiveEtcd.isUnsupported(e.getStatus())) {
-        return lease;
-      }
-      throw e;
-    }
   }
 }

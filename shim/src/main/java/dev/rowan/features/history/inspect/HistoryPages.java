@@ -83,13 +83,14 @@ record HistoryPages(HistorySource source, Inspection inspection, KeyNames.Keys k
         notes.accept(e.getMessage() + ". Showing all known changes");
         return ALL_TIME;
       }
-      Moment first = source.activity(HistoryActivityRequest.getDefaultInstance()).getOldest();
+      Moment timed = source.activity(HistoryActivityRequest.getDefaultInstance()).getOldest();
+      Moment ofKeys = source.changes(one.clearSince().build()).getOldest();
+      Moment first = ofKeys.getRevision() > timed.getRevision() ? ofKeys : timed;
       if (first.getTimeMs() <= since.getTimeMs()) {
         throw e;
       }
       notes.accept(e.getMessage() + ". Beginning there");
-      long oldest = source.changes(one.clearSince().build()).getOldest().getRevision();
-      return first.getRevision() > oldest
+      return first.getRevision() > ofKeys.getRevision()
           ? Moment.newBuilder().setRevision(first.getRevision() - 1).build()
           : ALL_TIME;
     }

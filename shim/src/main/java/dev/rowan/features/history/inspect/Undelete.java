@@ -5,7 +5,6 @@ import dev.rowan.base.command.CommandException;
 import dev.rowan.base.kubernetes.KubernetesObject;
 import dev.rowan.net.client.LiveSource;
 import dev.rowan.net.client.Pipeline;
-import dev.rowan.proto.etcdserverpb.Compare;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveRequest;
@@ -13,7 +12,6 @@ import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
 import dev.rowan.proto.etcdserverpb.RequestOp;
-import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.proto.rowanpb.HistoryRangeRequest;
@@ -246,17 +244,9 @@ public final class Undelete {
   private TxnResponse write(KeyValue old, long leaseId, long modRevision) throws CommandException {
     PutRequest.Builder put =
         PutRequest.newBuilder().setKey(old.getKey()).setValue(old.getValue()).setLease(leaseId);
-    TxnRequest txn =
-        TxnRequest.newBuilder()
-            .addCompare(
-                Compare.newBuilder()
-                    .setKey(old.getKey())
-                    .setTarget(Compare.CompareTarget.MOD)
-                    .setModRevision(modRevision))
-            .addSuccess(RequestOp.newBuilder().setRequestPut(put))
-            .build();
     try {
-      return source.server().call(channel -> kv(channel).txn(txn));
+      RequestOp operation = RequestOp.newBuilder().setRequestPut(put).build();
+      return source.server().ifUnchanged(old.getKey(), modRevision, operation);
     } catch (StatusRuntimeException e) {
       String doing = "writing " + VisibleText.of(old.getKey().toStringUtf8());
       // The cause is dropped on purpose. Otherwise KeySearch would recognize a permission error,
