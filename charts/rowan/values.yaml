@@ -207,6 +207,14 @@ backup:
     # ID of the key for server-side encryption (SSE-KMS).
     kmsKeyId: ""
 
+# For mode database: restores an archive before Rowan starts, but only into an empty database.
+# Otherwise it does nothing. The credentials, the key and the S3 server are those under backup.
+restore:
+  # The archive to read. It must differ from backup.url, which needs a new prefix.
+  url: ""
+  # A time with its zone, such as 2026-12-18T03:10:00Z, or a revision. Defaults to the latest state.
+  at: ""
+
 # The Service for clients.
 service:
   type: ClusterIP

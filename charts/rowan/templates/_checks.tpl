@@ -56,8 +56,20 @@
 {{- if not (regexMatch "^[a-z]([-a-z0-9]*[a-z0-9])?$" (include "rowan.fullname" .)) }}
 {{- fail (printf "the name %s can't be that of a Service: expected letters, digits and dashes, starting with a letter; set fullnameOverride" (include "rowan.fullname" .)) }}
 {{- end }}
+{{- with .Values.restore }}
+{{- if and .at (not .url) }}
+{{- fail "restore.at is set, but restore.url is empty: expected the URL of the archive" }}
+{{- end }}
+{{- if and .url (or (ne $.Values.mode "database") ($.Values.follow).urls ($.Values.backup).restoreIfEmpty) }}
+{{- fail "restore.url is set: expected mode database, without follow.urls and backup.restoreIfEmpty" }}
+{{- end }}
+{{- if and .url (eq (trimSuffix "/" .url) (trimSuffix "/" (toString ($.Values.backup).url))) }}
+{{- fail "restore.url equals backup.url, but an earlier state can't continue its archive: expected a new prefix in backup.url" }}
+{{- end }}
+{{- end }}
 {{- with .Values.backup }}
-{{- if and (not .url) (or .restoreIfEmpty .credentialsSecretName .keySecretName (.s3).endpoint (.s3).pathStyle (.s3).caSecretName (.s3).kmsKeyId) }}
+{{- $access := or .credentialsSecretName .keySecretName (.s3).endpoint (.s3).pathStyle (.s3).caSecretName }}
+{{- if and (not .url) (or .restoreIfEmpty (.s3).kmsKeyId (and $access (not ($.Values.restore).url))) }}
 {{- fail "backup.url is empty, but other backup values are set: expected s3://bucket/prefix or file:///directory" }}
 {{- end }}
 {{- if and .restoreIfEmpty ($.Values.follow).urls }}

@@ -13,6 +13,22 @@
 {{- end }}
 {{- end }}
 
+{{/* The flags with which an archive is read or written. The argument is the backup settings. */}}
+{{- define "rowan.archiveArgs" -}}
+{{- if .keySecretName }}
+- --backup-key-file=/etc/rowan/backup/key/backup.key
+{{- end }}
+{{- with (.s3).endpoint }}
+- {{ printf "--backup-s3-endpoint=%s" . | quote }}
+{{- end }}
+{{- if (.s3).pathStyle }}
+- --backup-s3-path-style
+{{- end }}
+{{- if (.s3).caSecretName }}
+- --backup-s3-ca-file=/etc/rowan/backup/ca/ca.crt
+{{- end }}
+{{- end }}
+
 {{/* Rowan's flags. */}}
 {{- define "rowan.args" -}}
 - --name=$(POD_NAME)
@@ -62,18 +78,7 @@
 {{- if .restoreIfEmpty }}
 - --restore-if-empty
 {{- end }}
-{{- if .keySecretName }}
-- --backup-key-file=/etc/rowan/backup/key/backup.key
-{{- end }}
-{{- with .s3.endpoint }}
-- {{ printf "--backup-s3-endpoint=%s" . | quote }}
-{{- end }}
-{{- if .s3.pathStyle }}
-- --backup-s3-path-style
-{{- end }}
-{{- if .s3.caSecretName }}
-- --backup-s3-ca-file=/etc/rowan/backup/ca/ca.crt
-{{- end }}
+{{- include "rowan.archiveArgs" . }}
 {{- with .s3.kmsKeyId }}
 - {{ printf "--backup-s3-kms-key-id=%s" . | quote }}
 {{- end }}
@@ -106,6 +111,18 @@
 {{- end }}
 {{- end }}
 
+{{/* The environment variables that locate a database. */}}
+{{- define "rowan.databaseEnv" -}}
+- name: ROWAN_ENDPOINT
+  valueFrom:
+    secretKeyRef:
+      name: {{ .Values.database.secretName | quote }}
+      key: {{ .Values.database.secretKey | quote }}
+# This directory is on a volume, so it survives container restarts.
+- name: ROWAN_STATE_DIR
+  value: /tmp/state
+{{- end }}
+
 {{/* An HTTP probe. The argument is a list of the path and the probe's settings. */}}
 {{- define "rowan.probe" -}}
 httpGet:
@@ -117,6 +134,9 @@ httpGet:
 {{/* The pod template. It is the same for the Deployment and the StatefulSet, except for how the data is stored. */}}
 {{- define "rowan.pod" -}}
 {{- $backup := include "rowan.backup" . | fromYaml }}
+{{- if (.Values.restore).url }}
+{{- $backup = .Values.backup | default dict }}
+{{- end }}
 {{- /* Optional Secrets, by the name of their volume. The volume a-b is mounted at /etc/rowan/a/b. */}}
 {{- $secrets := dict "backup-key" $backup.keySecretName "backup-ca" ($backup.s3).caSecretName "follow-ca" (.Values.follow).caSecretName "follow-cert" (.Values.follow).certSecretName "auth-root" (include "rowan.rootSecret" .) -}}
 metadata:
@@ -144,9 +164,53 @@ spec:
     - name: {{ if kindIs "string" . }}{{ quote . }}{{ else }}{{ quote .name }}{{ end }}
     {{- end }}
   {{- end }}
-  {{- with .Values.initContainers }}
+  {{- if or .Values.initContainers (.Values.restore).url }}
   initContainers:
+    {{- with .Values.initContainers }}
     {{- toYaml . | nindent 4 }}
+    {{- end }}
+    {{- if (.Values.restore).url }}
+    - name: restore
+      image: {{ include "rowan.image" . | quote }}
+      imagePullPolicy: {{ .Values.image.pullPolicy }}
+      command:
+        {{- toYaml .Values.command | nindent 8 }}
+      args:
+        - restore
+        - {{ .Values.restore.url | quote }}
+        - --if-empty
+        {{- include "rowan.flag" (list "at" .Values.restore.at) | indent 8 }}
+        {{- include "rowan.archiveArgs" $backup | indent 8 }}
+      env:
+        {{- include "rowan.databaseEnv" . | nindent 8 }}
+        {{- with .Values.extraEnv }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      {{- with $backup.credentialsSecretName }}
+      envFrom:
+        - secretRef:
+            name: {{ . | quote }}
+      {{- end }}
+      securityContext:
+        {{- toYaml .Values.securityContext | nindent 8 }}
+      {{- with .Values.resources }}
+      resources:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      volumeMounts:
+        - name: tmp
+          mountPath: /tmp
+        {{- range $name, $secret := pick $secrets "backup-key" "backup-ca" }}
+        {{- if $secret }}
+        - name: {{ $name }}
+          mountPath: /etc/rowan/{{ replace "-" "/" $name }}
+          readOnly: true
+        {{- end }}
+        {{- end }}
+        {{- with .Values.extraVolumeMounts }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+    {{- end }}
   {{- end }}
   containers:
     - name: rowan
@@ -172,14 +236,7 @@ spec:
               name: {{ include "rowan.fullname" . }}-mode
               key: {{ .Values.mode }}
         {{- if eq .Values.mode "database" }}
-        - name: ROWAN_ENDPOINT
-          valueFrom:
-            secretKeyRef:
-              name: {{ .Values.database.secretName | quote }}
-              key: {{ .Values.database.secretKey | quote }}
-        # This directory is on a volume, so it survives container restarts.
-        - name: ROWAN_STATE_DIR
-          value: /tmp/state
+        {{- include "rowan.databaseEnv" . | nindent 8 }}
         {{- end }}
         {{- if eq .Values.tls.client.source "generated" }}
         # These let rowan status and etcdctl connect from within the pod.

@@ -2,12 +2,16 @@ package dev.rowan.it.chart;
 
 import static com.google.common.collect.MoreCollectors.onlyElement;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Exec;
+import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
+import dev.rowan.it.Client;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 import dev.rowan.it.clients.KubeApiserver;
+import dev.rowan.it.conformance.Requests;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -103,6 +107,9 @@ final class ChartIT {
         "tls.client.caSecretName=clients | tls.client.caSecretName is clients",
         "tls.peer.allowedCommonName=member | tls.peer.allowedCommonName is member",
         "backup.restoreIfEmpty=true | backup.url is empty",
+        "restore.at=5 | restore.url is empty",
+        "restore.url=s3://b/a,backup.url=s3://b/a/ | a new prefix in backup.url",
+        "restore.url=s3://b/a,mode=file,database.secretName= | restore.url is set",
         "compaction.mode=revision,compaction.retention=1h | compaction.retention is 1h",
         "backup.url=s3://b,backup.restoreIfEmpty=true,follow.urls={http://etcd:2379} | a mirror gets its data",
         "enabled=false | enabled is false",
@@ -264,6 +271,37 @@ final class ChartIT {
     assertThat(deployment.text())
         .contains("name: \"aws\"", "secretName: \"keys\"", "secretName: \"s3-ca\"")
         .contains("mountPath: /etc/rowan/backup/key", "mountPath: /etc/rowan/backup/ca");
+  }
+
+  @Test
+  void declaredRestoreFillsOnlyAnEmptyDatabase(@TempDir Path directory) throws Exception {
+    String archive = "file://" + directory.resolve("archive");
+    try (Server source = Embedded.overSqlite("--backup-url=" + archive, "--backup-interval=1s");
+        Client client = source.client()) {
+      await().until(() -> !Embedded.command(List.of("backup", "list", archive)).failed());
+      var _ = client.kv().put(Requests.put("a", "wanted").build());
+      var _ = client.kv().put(Requests.put("a", "too late").build());
+    }
+    Rendered deployment =
+        Chart.one(Chart.render(DATABASE, "restore.url=" + archive, "restore.at=2"), "Deployment");
+    String database = PostgresServer.shared().newDatabase();
+    List<String> restore = new ArrayList<>();
+    deployment
+        .list("spec", "template", "spec", "initContainers", 0, "args")
+        .forEach(word -> restore.add(word.toString()));
+    restore.add("--endpoint=" + database);
+
+    assertThat(Embedded.output(restore.toArray(String[]::new))).contains("restored");
+
+    try (Server restored = Embedded.over(database);
+        Client client = restored.client()) {
+      assertThat(client.kv().range(Requests.get("a").build()).getKvs(0).getValue().toStringUtf8())
+          .isEqualTo("wanted");
+      var _ = client.kv().put(Requests.put("a", "new").build());
+      assertThat(Embedded.output(restore.toArray(String[]::new))).contains("nothing was restored");
+      assertThat(client.kv().range(Requests.get("a").build()).getKvs(0).getValue().toStringUtf8())
+          .isEqualTo("new");
+    }
   }
 
   @Test
