@@ -3,11 +3,15 @@ package dev.rowan.it.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.ServerProcess;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
+import dev.rowan.it.Embedded;
 import dev.rowan.it.GoBinaries;
 import dev.rowan.it.GoProgram;
 import dev.rowan.it.Rowan;
@@ -23,6 +27,8 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests replacing kine with Rowan while kube-apiserver and one of its watches keep running. */
 @Suite.Clients
@@ -59,10 +65,73 @@ final class KineSwapIT {
 
       process.terminate();
       try (ServerProcess _ = Rowan.command(command("kine")).awaitReady()) {
-        awaitCompactions(compactions() + 2);
+        awaitCompactions(compactions(port) + 2);
         create(api, "after");
         assertThat(events.next()).contains("ADDED", "after");
         assertThat(api.get(MAPS + "/before").statusCode()).isEqualTo(200);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sqlite", "postgres", "mysql"})
+  void kineServesTheCopiedWritesAndAWatchResumes(String kind) throws Exception {
+    String store = Rowan.newFile();
+    String table =
+        switch (kind) {
+          case "postgres" -> PostgresServer.shared().newDatabase() + "?sslmode=disable";
+          case "mysql" ->
+              MariaDbServer.shared()
+                  .newDatabase()
+                  .replaceFirst("^\\w+://(.*)@([^/]*)", "mysql://$1@tcp($2)");
+          default ->
+              "sqlite://" + directory.resolve("state.db") + "?_journal=WAL&_busy_timeout=30000";
+        };
+    try (Server rowan = Rowan.over(store);
+        KubeApiserver apiserver =
+            KubeApiserver.start(GoProgram.KUBE_APISERVER, rowan, "--etcd-compaction-interval=2s");
+        KubernetesApi api = KubernetesApi.connect(apiserver)) {
+      create(api, "before");
+      String before = api.get(MAPS + "/before").body();
+      String seen = ConfigMapLoad.version(JsonParser.parseString(before).getAsJsonObject());
+      rowan.process().terminate();
+
+      assertThat(Embedded.output("copy", store, "kine:" + table)).contains("kine continues above");
+
+      List<String> kine =
+          List.of(
+              GoBinaries.path(GoProgram.KINE).toString(),
+              "--endpoint=" + table,
+              "--listen-address=127.0.0.1:" + rowan.port(),
+              "--metrics-bind-address=0");
+      try (ServerProcess _ = ServerProcess.start(kine, directory.resolve("kine.log"))) {
+        create(api, "after");
+        assertThat(api.get(MAPS + "/before").body()).isEqualTo(before);
+        try (Stream<String> watch =
+            api.watch(MAPS + "?watch=true&labelSelector=swap&resourceVersion=" + seen)) {
+          assertThat(watch.iterator().next()).contains("ADDED", "after");
+        }
+        // kine rejects the updates of kube-apiserver 1.38, so this has the form of earlier
+        // versions.
+        String key = "/registry/configmaps/kube-system/before";
+        TxnRequest.Builder update = TxnRequest.newBuilder();
+        update
+            .addCompareBuilder()
+            .setKey(Requests.bytes(key))
+            .setTarget(Compare.CompareTarget.MOD)
+            .setModRevision(Long.parseLong(seen));
+        update.addFailureBuilder().setRequestRange(Requests.get(key));
+        try (Client client = Client.connect(rowan.port())) {
+          ByteString value = client.kv().range(Requests.get(key).build()).getKvs(0).getValue();
+          update
+              .addSuccessBuilder()
+              .getRequestPutBuilder()
+              .setKey(Requests.bytes(key))
+              .setValue(value);
+          assertThat(client.kv().txn(update.build()).getSucceeded()).isTrue();
+        }
+        long compactions = compactions(rowan.port());
+        await().until(() -> compactions(rowan.port()) > compactions);
       }
     }
   }
@@ -76,14 +145,14 @@ final class KineSwapIT {
   }
 
   private void awaitCompactions(long count) {
-    await().atMost(Duration.ofMinutes(1)).until(() -> compactions() >= count);
+    await().atMost(Duration.ofMinutes(1)).until(() -> compactions(port) >= count);
   }
 
   /**
    * Returns the number of compactions. kube-apiserver updates a marker key before each compaction,
    * so that key's version is the count.
    */
-  private long compactions() {
+  private static long compactions(int port) {
     try (Client client = Client.connect(port)) {
       return client.kv().range(Requests.get("compact_rev_key").build()).getKvsList().stream()
           .mapToLong(key -> key.getVersion())
@@ -92,8 +161,8 @@ final class KineSwapIT {
   }
 
   /**
-   * Checks that kine fails if it is accidentally started on Rowan's file. Then rolls back to kine
-   * as the manual describes.
+   * Checks that kine fails if it is accidentally started on Rowan's file. Then puts kine's original
+   * file back.
    */
   @Test
   void kineFailsOnRowanFileButServesOriginalDataAfterRollback() throws Exception {

@@ -38,10 +38,14 @@ public record KubeApiserver(ServerProcess process, Path directory, int port)
   }
 
   static KubeApiserver start(Path program, Server store, String... flags) throws IOException {
-    Path directory = prepare(store.directory());
+    return start(program, Members.url(store.port()), store.directory(), flags);
+  }
+
+  static KubeApiserver start(Path program, String store, Path parent, String... flags)
+      throws IOException {
+    Path directory = prepare(parent);
     int port = Ports.free();
-    List<String> command =
-        new ArrayList<>(command(program, Members.url(store.port()), directory, port));
+    List<String> command = new ArrayList<>(command(program, store, directory, port));
     command.addAll(List.of(flags));
     ServerProcess process = ServerProcess.start(command, directory.resolve("log"));
     return new KubeApiserver(process, directory, port);

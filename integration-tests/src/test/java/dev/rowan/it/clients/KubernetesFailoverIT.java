@@ -181,7 +181,8 @@ final class KubernetesFailoverIT {
     await().until(() -> acknowledged.get() >= target);
   }
 
-  private static long lists(KubernetesApi api) throws Exception {
+  /** Returns how often kube-apiserver has listed the ConfigMaps to fill its watch cache. */
+  static long lists(KubernetesApi api) throws Exception {
     Matcher count = WATCH_CACHE_INITIALIZATIONS.matcher(api.get("/metrics").body());
     assertThat(count.find()).isTrue();
     return Long.parseLong(count.group(1));
