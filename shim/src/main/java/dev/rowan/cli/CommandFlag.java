@@ -17,6 +17,7 @@ import static dev.rowan.cli.Subcommand.SYNC;
 import static dev.rowan.cli.Subcommand.UNDELETE;
 
 import com.google.common.collect.ImmutableSet;
+import com.google.common.collect.ObjectArrays;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.server.config.Arguments;
 import dev.rowan.server.config.Flag;
@@ -229,20 +230,7 @@ enum CommandFlag {
       SWITCH,
       EXPORT
     };
-    private static final Subcommand[] CONNECTIONS = {
-      Subcommand.STATUS,
-      HISTORY,
-      SHOW,
-      DELETED,
-      UNDELETE,
-      SYNC,
-      LIMIT,
-      ERASE,
-      CONSOLE,
-      IMPORT,
-      SWITCH,
-      EXPORT
-    };
+    private static final Subcommand[] CONNECTIONS = ObjectArrays.concat(CLIENTS, IMPORT);
     private static final Subcommand[] DATABASES = {
       HISTORY, SHOW, DELETED, RESTORE, BUMP, IMPORT, EXPORT
     };

@@ -108,7 +108,7 @@ record EraseCommand(List<LiveSource> servers, ByteString keys, boolean write)
                   .formatted(revision));
     } else {
       text.append(
-          "Nothing was erased. With --write, the past values of %s are lost for good.\n"
+          "Nothing was erased. With --write, the past values of %s are deleted permanently.\n"
               .formatted(name));
     }
     long live =

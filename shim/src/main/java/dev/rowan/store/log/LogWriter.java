@@ -117,8 +117,8 @@ public final class LogWriter {
       return Applier.Renewals.NOTICE;
     }
     // A leader keeps renewals to itself, because its successor resets all leases. It must first
-    // have
-    // appended in its term, so that an expiry which a former leader has prepared can only conflict.
+    // have appended in its term, so that an expiry which a former leader has prepared can only
+    // conflict.
     boolean soleWriter = attemptTerm > CommitLog.NOT_LEADING && attemptTerm == appendedTerm;
     return isShared() && !soleWriter ? Applier.Renewals.ROW : Applier.Renewals.PRIVATE;
   }
