@@ -11,6 +11,7 @@ import java.nio.LongBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Encodes and decodes leases. A lease is stored as a meta row that contains its id and its granted
@@ -80,6 +81,13 @@ public final class LeaseRows {
       return LeaseGrantRequest.parseFrom(blob).getTTL();
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("a lease row in the meta table is damaged", e);
+    }
+  }
+
+  /** Adds the TTL of a lease's row to a map by lease id, and ignores any other row. */
+  public static void collectTtl(MetaRow row, Map<Long, Long> ttlSeconds) {
+    if (row.bucket().equals(BUCKET) && row.blob() != null) {
+      ttlSeconds.put(leaseId(row.id()), ttlSeconds(row.blob()));
     }
   }
 }

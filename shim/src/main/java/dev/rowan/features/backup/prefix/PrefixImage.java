@@ -147,9 +147,7 @@ final class PrefixImage implements AutoCloseable {
 
   /** Notes the TTL of a lease, and ignores other meta rows. */
   void apply(MetaRow row) {
-    if (row.bucket().equals(LeaseRows.BUCKET) && row.blob() != null) {
-      leaseSeconds.put(LeaseRows.leaseId(row.id()), LeaseRows.ttlSeconds(row.blob()));
-    }
+    LeaseRows.collectTtl(row, leaseSeconds);
   }
 
   void exclude(ExcludedKeys excluded) {

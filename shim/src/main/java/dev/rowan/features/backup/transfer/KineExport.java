@@ -75,9 +75,7 @@ public final class KineExport {
 
   private void note(MetaRow row) {
     hasUsers |= SnapshotBucket.of(row.bucket()) == SnapshotBucket.USER;
-    if (row.bucket().equals(LeaseRows.BUCKET) && row.blob() != null) {
-      leaseSeconds.put(LeaseRows.leaseId(row.id()), LeaseRows.ttlSeconds(row.blob()));
-    }
+    LeaseRows.collectTtl(row, leaseSeconds);
   }
 
   private String replace(Endpoint to, long revision, Progress progress)
