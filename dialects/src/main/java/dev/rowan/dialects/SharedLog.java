@@ -74,6 +74,11 @@ public interface SharedLog extends RevisionLog {
     return List.of(self);
   }
 
+  /** Returns the live instances, without joining them. */
+  default List<InstanceRow> liveInstances() throws LogException {
+    return List.of();
+  }
+
   /** Removes this instance from the list of live instances. */
   default void leave(InstanceRow self) throws LogException {}
 }

@@ -64,7 +64,7 @@ enum CommandFlag {
       SYNC),
   UNDO_DIR(
       "undo-dir <path>",
-      "Where to save PREFIX first, unless the history can undo the changes. Default: here.",
+      "Where to save PREFIX first, so that the changes can be undone. Default: here.",
       SYNC),
   ONE_PREFIX(
       "prefix <text>", "Export only the keys under this prefix, which ends with a slash.", EXPORT),

@@ -100,6 +100,7 @@ public sealed interface Invocation {
       Export.Report report = Export.write(from, file, at, progress);
       return "exported to %s: %s bytes, revision %s, %s keys\n"
               .formatted(file, report.bytes(), report.revision(), report.keys())
+          + report.omitted()
           + memberNote(from, at);
     }
   }

@@ -111,6 +111,7 @@ final class SyncCommandTest {
                     1       0       0  secrets/
                     1       1       1  in all
               Already identical: 1 key. Left alone, because the source's history excludes them: 2 keys.
+              Omitted, because the history doesn't keep them: /a/events/
               Nothing was written. To write this, repeat the command with --at 5 and add --write.
               """);
       assertThat(store.revision()).isEqualTo(10);
@@ -121,7 +122,8 @@ final class SyncCommandTest {
       assertThat(store.values("/a/")).isEqualTo(before);
       assertThat(store.revision()).as("one revision for each difference").isEqualTo(13);
       assertThat(store.range("/ab/").getKvsList()).isEqualTo(neighbour.getKvsList());
-      assertThat(written.out()).contains("rowan sync /a/ --at=10 --write");
+      assertThat(written.out())
+          .contains("rowan sync /a/ --from=" + directory.resolve("rowan-undo-"));
       assertThat(succeeds(sync(store, "/a/", at, "--write")).out()).contains("already equals");
 
       store.compact();
@@ -132,7 +134,7 @@ final class SyncCommandTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"--history-retention=0s", HISTORY})
-  void prefixIsSavedToAFileIfTheHistoryCannotUndoTheChanges(String history) throws Exception {
+  void undoRestoresKeysThatNoHistoryKeeps(String history) throws Exception {
     try (Tenants store = store(history);
         Tenants other = other()) {
       store.put("/registry/configmaps/shop/a", "1");
@@ -262,16 +264,17 @@ final class SyncCommandTest {
     Path whole = directory.resolve("whole.db");
     Path part = directory.resolve("part.db");
     String[] flags = {HISTORY, "--history-exclude=/a/secrets/"};
+    String omitted = "Omitted, because the history doesn't keep them: /a/secrets/\n";
     try (Tenants store = store(flags)) {
       store.put("/a/secrets/x", "1");
       store.put("/a/pods/x", "1");
       store.put("/a/pods/x", "2");
       store.compact();
-      succeeds(
-          run("export", part.toString(), "--prefix=/a/", "--at=3", "--endpoints=" + store.url()));
+      assertThat(succeeds(store.run("export", part.toString(), "--prefix=/a/", "--at=3")).out())
+          .endsWith(omitted);
     }
-    succeeds(
-        run("export", whole.toString(), "--at=3", "--data-dir=" + directory.resolve("store/data")));
+    String data = "--data-dir=" + directory.resolve("store/data");
+    assertThat(succeeds(run("export", whole.toString(), "--at=3", data)).out()).endsWith(omitted);
 
     try (Tenants store = store(flags)) {
       for (Path file : List.of(whole, part)) {

@@ -572,6 +572,23 @@ public abstract class ServerLog implements FailoverLog {
   }
 
   @Override
+  public final List<InstanceRow> liveInstances() throws LogException {
+    return connections.call(
+        "listing the instances",
+        connection -> {
+          List<InstanceRow> live = new ArrayList<>();
+          try (PreparedStatement select =
+                  database.sql().prepare(connection, RenderedStatement.LIVE_INSTANCES, 0);
+              ResultSet result = select.executeQuery()) {
+            while (result.next()) {
+              live.add(Columns.instance(result));
+            }
+          }
+          return live;
+        });
+  }
+
+  @Override
   public final void leave(InstanceRow self) throws LogException {
     connections.call(
         "leaving",

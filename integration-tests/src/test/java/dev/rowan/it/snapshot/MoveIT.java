@@ -2,6 +2,7 @@ package dev.rowan.it.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.ServerProcess;
@@ -23,6 +24,8 @@ import java.sql.Connection;
 import java.sql.Statement;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests migrating stores with the commands that an operator would use. */
 @Suite.Backup
@@ -257,5 +260,36 @@ final class MoveIT {
 
     assertThat(Files.exists(file.getParent())).isFalse();
     assertThat(directory).isEmptyDirectory();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void kinesTableIsNeitherWrittenWhileRowanRunsNorReadOnceItIsOutdated(boolean postgres) {
+    String database =
+        postgres ? PostgresServer.shared().newDatabase() : MariaDbServer.shared().newDatabase();
+    String kine = "kine:" + database;
+    String first = Rowan.newFile();
+    try (Server rowan = Embedded.over(first);
+        Client client = rowan.client()) {
+      var _ = client.kv().put(Requests.put("/registry/old", "1").build());
+    }
+    Embedded.output("copy", first, kine);
+    Embedded.output("import", "--from=" + kine, "--endpoint=" + database);
+
+    try (Server rowan = Embedded.over(database);
+        Client client = rowan.client()) {
+      var _ = client.kv().put(Requests.put("/registry/new", "1").build());
+
+      assertThat(Embedded.failure("copy", database, kine)).contains("still serves");
+      assertThat(
+              Embedded.failure(
+                  "sync", "/registry/", "--from=" + kine, "--endpoints=127.0.0.1:" + rowan.port()))
+          .contains("is outdated");
+      assertThat(Embedded.failure("import", "--from=" + kine, "--endpoint=" + Rowan.newFile()))
+          .contains("is outdated");
+    }
+
+    assertThat(Embedded.output("copy", database, kine)).contains("copied 2 keys");
+    Embedded.output("import", "--from=" + kine, "--endpoint=" + Rowan.newFile());
   }
 }

@@ -12,6 +12,7 @@ import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.features.backup.archive.ArchiveRestore;
 import dev.rowan.features.backup.snapshot.Export;
 import dev.rowan.features.backup.snapshot.SnapshotReader;
+import dev.rowan.features.backup.transfer.KineImport;
 import dev.rowan.features.backup.transfer.KineLeases;
 import dev.rowan.features.history.inspect.ServedHistory;
 import dev.rowan.features.history.inspect.VisibleText;
@@ -38,8 +39,9 @@ public final class OpenSource implements AutoCloseable {
     try (OpenSource open = new OpenSource(source, progress);
         PrefixImage image = open.read(prefix)) {
       return "exported %s to %s: %s bytes, revision %s, %s keys\n"
-          .formatted(
-              image.name(), file, image.export(file), image.revision(), image.rows().count());
+              .formatted(
+                  image.name(), file, image.export(file), image.revision(), image.rows().count())
+          + image.omitted();
     } catch (LogException e) {
       throw new CommandException(String.valueOf(e.getMessage()), e);
     }
@@ -118,7 +120,9 @@ public final class OpenSource implements AutoCloseable {
         });
   }
 
-  private void read(PrefixSource.Kine from, PrefixImage image) throws LogException {
+  private void read(PrefixSource.Kine from, PrefixImage image)
+      throws CommandException, LogException {
+    KineImport.rejectReplaced(from.database());
     var leases = new KineLeases();
     try (KineTable table = from.database().openKine()) {
       table.rows(row -> {

@@ -93,7 +93,12 @@ final class PrefixImage implements AutoCloseable {
   /** Adds a server's keys as they were at a point in time. */
   void addPast(ServedHistory from, Moment at) throws CommandException, LogException {
     HistoryRangeRequest.Builder request =
-        request(prefix).setAt(at).setForm(ValueForm.RAW).setShowSecrets(true);
+        HistoryRangeRequest.newBuilder()
+            .setKey(prefix)
+            .setRangeEnd(KeyRange.endOf(prefix))
+            .setAt(at)
+            .setForm(ValueForm.RAW)
+            .setShowSecrets(true);
     HistoryRangeResponse page;
     do {
       page = from.range(request.build());
@@ -109,10 +114,6 @@ final class PrefixImage implements AutoCloseable {
       request.setAt(Moment.newBuilder().setRevision(revision)).setKey(page.getNextKey());
     } while (page.getMore());
     server = from.server();
-  }
-
-  static HistoryRangeRequest.Builder request(ByteString prefix) {
-    return HistoryRangeRequest.newBuilder().setKey(prefix).setRangeEnd(KeyRange.endOf(prefix));
   }
 
   private void apply(KeyValue kv) throws LogException {
@@ -177,6 +178,13 @@ final class PrefixImage implements AutoCloseable {
   /** Returns whether the image knows the state of a key under its prefix. */
   boolean covers(ByteString key) {
     return exclusions == null || exclusions.retains(key.toByteArray());
+  }
+
+  /** Returns a line that names the keys whose state is unknown, if there may be any. */
+  String omitted() {
+    return exclusions == null
+        ? ""
+        : Export.omitted(exclusions.overlapping(KeyRange.withPrefix(prefix)));
   }
 
   /** Returns the TTL of a lease, which is one minute if the lease no longer exists. */

@@ -11,9 +11,6 @@ import dev.rowan.features.history.kubernetes.Shell;
 import dev.rowan.net.client.LiveSource;
 import dev.rowan.net.client.Pipeline;
 import dev.rowan.net.client.RangePages;
-import dev.rowan.proto.rowanpb.HistoryRangeResponse;
-import dev.rowan.proto.rowanpb.ServerStatus;
-import dev.rowan.store.model.HistoryExclusions;
 import dev.rowan.support.Units;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
@@ -60,7 +57,7 @@ public final class PrefixSync {
    * The precautions before writing.
    *
    * @param observe how long no client may have written under the prefix
-   * @param undoDirectory where the prefix is saved if the history can't undo the changes
+   * @param undoDirectory where the prefix is saved first
    * @param serverFlags the flags with which another command reaches the store
    */
   public record Write(Duration observe, Path undoDirectory, List<String> serverFlags) {
@@ -110,8 +107,7 @@ public final class PrefixSync {
       } else {
         awaitQuiet(present, write.observe.minus(observed.elapsed()));
         out.accept(
-            "To undo the changes, even after a repeat:\n    %s\n"
-                .formatted(undo(present, plan, write)));
+            "To undo the changes, even after a repeat:\n    %s\n".formatted(undo(present, write)));
         out.accept("If this is interrupted, repeat the command%s.\n".formatted(same));
         write(present, wanted, plan.writes());
         verify(wanted);
@@ -129,20 +125,12 @@ public final class PrefixSync {
 
   private SyncPlan plan(PrefixImage present, PrefixImage wanted)
       throws CommandException, LogException {
-    ServerStatus status = store.server().diagnose();
-    HistoryRangeResponse history =
-        status.getHistoryRetentionMs() == 0
-            ? HistoryRangeResponse.getDefaultInstance()
-            : store.range(PrefixImage.request(request.prefix).setLimit(1).build());
-    SyncPlan plan =
-        new SyncPlan(
-            request.prefix,
-            status,
-            history.hasExcluded() ? HistoryExclusions.of(history.getExcluded()) : null);
+    SyncPlan plan = new SyncPlan(request.prefix, store.server().diagnose());
     KeyPair.forEach(request.prefix, present.rows().byKey(), wanted, plan);
     out.accept(
-        "To make %s equal to the source's %s at its revision %s:\n%s"
-            .formatted(present.name(), wanted.name(), wanted.revision(), plan.table()));
+        "To make %s equal to the source's %s at its revision %s:\n%s%s"
+            .formatted(
+                present.name(), wanted.name(), wanted.revision(), plan.table(), wanted.omitted()));
     if (wanted.revision() > present.revision()) {
       out.accept(
           ("The source's revision is above this store's, which is %s. Restart this cluster's"
@@ -172,15 +160,15 @@ public final class PrefixSync {
             .formatted(pair.name()));
   }
 
-  /** Makes sure that the present state can be restored, and returns the command that does so. */
-  private String undo(PrefixImage present, SyncPlan plan, Write write)
-      throws CommandException, LogException {
+  /**
+   * Saves the present state, and returns the command that restores it. A history is no substitute,
+   * because the sync's own changes can push that state out of it.
+   */
+  private String undo(PrefixImage present, Write write) throws CommandException, LogException {
     String prefix = request.prefix.toStringUtf8();
     List<String> words = new ArrayList<>();
     if (present.rows().count() == 0) {
       words.addAll(List.of("etcdctl", "del", "--prefix", prefix));
-    } else if (plan.historyCanUndo()) {
-      words.addAll(List.of("rowan", "sync", prefix, "--at=" + present.revision(), "--write"));
     } else {
       Path file = write.undoDirectory.resolve("rowan-undo-" + System.currentTimeMillis() + ".db");
       try {

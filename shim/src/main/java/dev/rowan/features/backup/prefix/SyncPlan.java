@@ -12,13 +12,11 @@ import dev.rowan.proto.rowanpb.MemoryStatus;
 import dev.rowan.proto.rowanpb.QuotaOwner;
 import dev.rowan.proto.rowanpb.ServerStatus;
 import dev.rowan.store.ImportSize;
-import dev.rowan.store.model.HistoryExclusions;
 import dev.rowan.store.model.ResourceName;
 import dev.rowan.support.Units;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /** Counts the differences between a prefix and its source, and checks that they fit. */
 final class SyncPlan implements KeyPair.Visitor {
@@ -29,21 +27,14 @@ final class SyncPlan implements KeyPair.Visitor {
 
   private final ByteString prefix;
   private final ServerStatus store;
-  private final @Nullable HistoryExclusions history;
   private final Map<String, Multiset<Action>> resources = new TreeMap<>();
   private final Multiset<Action> total = EnumMultiset.create(Action.class);
   private final ImportSize size = new ImportSize();
   private final Map<QuotaOwner, ImportSize> limited = new LinkedHashMap<>();
-  private boolean historyCanUndo;
 
-  /**
-   * @param history what the store's history excludes, or null if it keeps none
-   */
-  SyncPlan(ByteString prefix, ServerStatus store, @Nullable HistoryExclusions history) {
+  SyncPlan(ByteString prefix, ServerStatus store) {
     this.prefix = prefix;
     this.store = store;
-    this.history = history;
-    this.historyCanUndo = history != null;
     store.getQuota().getLimitedList().forEach(owner -> limited.put(owner, new ImportSize()));
   }
 
@@ -63,7 +54,6 @@ final class SyncPlan implements KeyPair.Visitor {
     resources
         .computeIfAbsent(resourceOf(pair.key()), _ -> EnumMultiset.create(Action.class))
         .add(pair.action());
-    historyCanUndo &= history != null && history.retains(pair.key().toByteArray());
     ByteString value = wanted == null ? ByteString.EMPTY : wanted.value();
     LogRow row = new LogRow(0, pair.key(), value, 0, 0, wanted == null ? 0 : wanted.leaseId());
     size.add(row);
@@ -90,11 +80,6 @@ final class SyncPlan implements KeyPair.Visitor {
     return (long) total.count(Action.CREATE)
         + total.count(Action.CHANGE)
         + total.count(Action.DELETE);
-  }
-
-  /** Returns whether the store's history will keep the present state of every key that changes. */
-  boolean historyCanUndo() {
-    return historyCanUndo;
   }
 
   /**

@@ -12,9 +12,11 @@ import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.features.history.HistoryImage;
 import dev.rowan.features.history.HistoryRejection;
 import dev.rowan.features.history.HistoryStore;
+import dev.rowan.features.history.inspect.VisibleText;
 import dev.rowan.features.quorum.StoppedStore;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.proto.rowanpb.SnapshotScope;
+import dev.rowan.store.model.HistoryExclusions;
 import dev.rowan.store.model.StoreView;
 import dev.rowan.support.Digests;
 import dev.rowan.support.FileErrors;
@@ -29,6 +31,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,8 +50,12 @@ public final class Export {
 
   private Export() {}
 
-  /** The size of an exported file, its latest revision, and the number of keys at that revision. */
-  public record Report(long bytes, long revision, long keys) {}
+  /**
+   * The size of an exported file, its latest revision, and the number of keys at that revision.
+   *
+   * @param omitted a line that names the keys that the history lacks, or empty
+   */
+  public record Report(long bytes, long revision, long keys, String omitted) {}
 
   /**
    * Exports a store. The file is readable only by its owner, and appears under its final name only
@@ -67,20 +75,31 @@ public final class Export {
       HistoryImage image = at == null ? null : HistoryImage.of(log, at);
       StoreView view = image == null ? HistoryStore.view(log) : image.view();
       Scan scan = image == null ? visitor -> log.scan(Long.MAX_VALUE, visitor) : image::scan;
+      SnapshotScope scope = image == null ? null : image.scope();
       var content =
           new Content(
               log.head().clusterId(),
               log.size().bytesInUse(),
               image == null ? view : null,
-              image == null ? null : image.scope(),
+              scope,
               scan);
       long bytes = write(content, file, row -> progress.at(row.revision(), view.revision()));
-      return new Report(bytes, view.revision(), view.liveRows().count());
+      String omitted = scope == null ? "" : omitted(HistoryExclusions.of(scope.getExcluded()));
+      return new Report(bytes, view.revision(), view.liveRows().count(), omitted);
     } catch (LogException e) {
       throw new CommandException(String.valueOf(e.getMessage()), e);
     } catch (StatusRuntimeException e) {
       throw new CommandException(HistoryRejection.messageOf(e), e);
     }
+  }
+
+  /** Returns a line that names the keys that a history lacks, or an empty string. */
+  public static String omitted(HistoryExclusions exclusions) {
+    String names =
+        Stream.concat(exclusions.excluded().stream(), exclusions.keys().stream())
+            .map(name -> VisibleText.of(name.toStringUtf8()))
+            .collect(Collectors.joining(", "));
+    return names.isEmpty() ? "" : "Omitted, because the history doesn't keep them: " + names + "\n";
   }
 
   /** Passes a store to a visitor, as {@link LogScans#scan} does. */

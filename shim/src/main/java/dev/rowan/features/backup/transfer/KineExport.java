@@ -11,6 +11,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
+import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.dialects.spool.SortedRows;
 import dev.rowan.features.backup.snapshot.SnapshotBucket;
@@ -59,6 +60,11 @@ public final class KineExport {
       throws CommandException {
     try (StoppedStore store = StoppedStore.open(from, from.spoolDirectory());
         SortedRows keys = SortedRows.create(from.spoolDirectory())) {
+      if (store.log() instanceof SharedLog shared && !shared.liveInstances().isEmpty()) {
+        throw new CommandException(
+            "a Rowan server still serves %s, and kine would lack its later writes. Stop every instance, and repeat the command. A killed instance counts as running for %s"
+                .formatted(from, Units.time(SharedLog.INSTANCE_TTL)));
+      }
       KineExport export = new KineExport(keys);
       Head head = Copy.read(store.log(), null, keys::apply, export::note, progress.firstHalf());
       String report = export.replace(to, head.revision(), progress.secondHalf());

@@ -1,5 +1,7 @@
 package dev.rowan.features.backup.transfer;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.rowan.base.command.CommandException;
 import dev.rowan.base.command.Progress;
 import dev.rowan.base.memory.MemoryPool;
@@ -7,6 +9,7 @@ import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.StoreSummary;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.features.backup.snapshot.Restore;
 import dev.rowan.features.backup.snapshot.RestoreReport;
@@ -16,6 +19,7 @@ import dev.rowan.store.StoreConfig;
 import dev.rowan.store.model.Origin;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -110,11 +114,39 @@ public final class KineImport {
    */
   public static RestoreReport read(Endpoint from, Endpoint to, Progress progress)
       throws CommandException {
+    if (!from.equals(to)) {
+      rejectReplaced(from);
+    }
     try {
       return read(from, to, StoreConfig.DEFAULTS.limits().requestBytesMax(), progress, () -> {});
     } catch (LogException e) {
       throw new CommandException(Restore.explain(e, to.toString()), e);
     }
+  }
+
+  /** Refuses a table that Rowan has imported into the same database, and has written past. */
+  public static void rejectReplaced(Endpoint kine) throws CommandException {
+    try {
+      StoreSummary store = kine.findStore(List.of(Origin.BUCKET));
+      if (store != null && isFromOwnDatabase(store) && store.revision() > revisionOf(kine)) {
+        throw new CommandException(
+            ("kine's table in %s is outdated, because Rowan has replaced kine there and has later"
+                    + " writes. Specify the URL of a Rowan server in --from instead")
+                .formatted(kine));
+      }
+    } catch (LogException e) {
+      // kine also runs on databases, and next to tables, that Rowan refuses for its own store.
+      LOG.debug("no readable store next to kine's table", e);
+    }
+  }
+
+  private static boolean isFromOwnDatabase(StoreSummary store) {
+    return store.meta().stream()
+        .map(row -> Origin.decode(requireNonNull(row.blob())))
+        .anyMatch(origin ->
+            origin != null
+                && origin.program() == Origin.Program.KINE
+                && origin.location().isEmpty());
   }
 
   /**
