@@ -201,6 +201,16 @@ public final class Browser implements AutoCloseable {
     chromium("Emulation.setEmulatedMedia", media.getAsJsonObject());
   }
 
+  /** Makes new requests fail, or succeed again. */
+  public void setOffline(boolean offline) {
+    chromium("Network.enable", new JsonObject());
+    String conditions =
+        "{\"offline\": %b, \"latency\": 0, \"downloadThroughput\": -1, \"uploadThroughput\": -1}";
+    chromium(
+        "Network.emulateNetworkConditions",
+        JsonParser.parseString(conditions.formatted(offline)).getAsJsonObject());
+  }
+
   /**
    * Returns the console messages since the last call, such as violations of the security policy.
    */

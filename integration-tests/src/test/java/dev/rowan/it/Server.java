@@ -29,7 +29,7 @@ public record Server(String name, Running running, int port, Path directory, Lis
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(60);
 
   /** Controls a server that runs either in its own process or in this JVM. */
-  interface Running {
+  public interface Running {
     /** Stops the server by killing its process, or by closing it if it is embedded. */
     void stop();
 

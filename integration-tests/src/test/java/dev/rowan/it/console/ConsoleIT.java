@@ -1,15 +1,12 @@
 package dev.rowan.it.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Browser;
 import dev.rowan.it.Client;
 import dev.rowan.it.Embedded;
-import dev.rowan.it.Members;
-import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
@@ -20,8 +17,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the web console as an operator uses it: browsing keys, viewing past states, downloading
@@ -53,123 +52,6 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void storePageFitsPhoneEvenWithLongPrefix() {
-    shop.put("/registry/validatingadmissionpolicybindings/one", "x");
-    browser.resize(390, 800, false);
-    try {
-      open("");
-      awaitText("main", "validatingadmissionpolicybindings");
-
-      assertThat(browser.run("return document.documentElement.scrollWidth").getAsInt())
-          .isLessThanOrEqualTo(390);
-    } finally {
-      browser.resize(1280, 900, false);
-    }
-  }
-
-  @Test
-  void prefixThatExhaustedQuotaIsShownOnStorePage() {
-    try (Server own =
-            Embedded.overSqlite(
-                "--enable-console",
-                "--quota-policy=fair",
-                "--quota-backend-bytes=4MiB",
-                "--quota-limits=/tenant/=1MiB");
-        Client client = own.client()) {
-      SampleObjects flood = new SampleObjects(client);
-      assertThatThrownBy(() ->
-              IntStream.range(0, 500)
-                  .forEach(i -> flood.put("/registry/events/shop/" + i, "x".repeat(20_000))))
-          .hasMessageContaining("has filled the store");
-
-      open(own, "");
-
-      awaitText(
-          "main",
-          "Writes to /registry/events/shop/ are refused",
-          "Grows fastest",
-          "full in",
-          "/tenant/");
-      assertThat(
-              Scrape.of(own.port())
-                  .value("rowan_quota_refused_owners{owner=\"/registry/events/shop/\"}"))
-          .isEqualTo(1);
-    }
-  }
-
-  @Test
-  void backupStatusAndFailureAreShownOnStorePage() throws IOException {
-    Path archive = Server.newDirectory("archive");
-    try (Server own =
-        Embedded.overSqlite(
-            "--enable-console", "--backup-url=file://" + archive, "--backup-interval=100ms")) {
-      await()
-          .until(() ->
-              Scrape.of(own.port()).value("rowan_backup_last_good_drill_timestamp_seconds") > 0);
-      Files.move(archive, Path.of(archive + "-unmounted"));
-      try (Client client = own.client()) {
-        new SampleObjects(client).put("/lost", "");
-      }
-      await()
-          .until(() -> Scrape.of(own.port()).value("rowan_backup_failing{task=\"segment\"}") > 0);
-
-      open(own, "");
-
-      awaitText("#figures", "Backup saved", "Restorable from", "Test restore passed");
-      awaitText("#problems", "The backup is failing in these tasks: segment");
-      awaitText("#server", "default · one file", "1 problem");
-      assertThat(browser.text("#figures")).doesNotContain("Not yet");
-    }
-  }
-
-  @Test
-  void unwritableArchiveIsNotShownAsSavedBackup() throws IOException {
-    Path file = Files.createFile(Server.newDirectory("archive").resolve("file"));
-    try (Server own =
-        Embedded.overSqlite(
-            "--enable-console", "--begin-empty", "--backup-url=file://" + file + "/archive")) {
-      await()
-          .until(() -> Scrape.of(own.port()).value("rowan_backup_failing{task=\"snapshot\"}") > 0);
-
-      open(own, "");
-
-      awaitText("#figures", "Not written by this server yet", "rowan backup list");
-      awaitText("#problems", "The backup is failing");
-    }
-  }
-
-  @Test
-  void mirrorShowsItsLagEvenWhileSourceIsDown() {
-    Server source = Embedded.overSqlite();
-    String url = Members.url(source.port());
-    try (Server mirror = Embedded.overSqlite("--enable-console", "--follow=" + url)) {
-      source.close();
-      await().until(() -> Scrape.of(mirror.port()).value("rowan_follow_lag_seconds") > 5);
-
-      open(mirror, "");
-
-      awaitText("main", url, "Mirror’s lag", "has not caught up");
-    }
-  }
-
-  @Test
-  void storePageShowsRolesOfMembersAndWhichOneIsDown() {
-    List<Server> members = Embedded.quorum(3, "--enable-console");
-    try (Client client = members.getFirst().client()) {
-      members.getLast().close();
-      // The stopped member may have been the leader. A write succeeds once there is a new one.
-      await().ignoreExceptions().untilAsserted(() -> new SampleObjects(client).put("/key", ""));
-
-      open(members.getFirst(), "");
-
-      awaitText("#servers", "Members", "m0, ", "m1, ", ", leader", ", follower", "m2, unreachable");
-      awaitText("#problems", "m2");
-    } finally {
-      members.forEach(Server::close);
-    }
-  }
-
-  @Test
   void keyListSupportsPagingFilteringAndBackButton() {
     for (int i = 0; i < KEYS; i++) {
       shop.put("/many/%03d".formatted(i), "x");
@@ -187,6 +69,87 @@ class ConsoleIT extends OpenConsole {
     awaitText("tbody", "012", "112", "129", "212");
     assertThat(urlFragment()).contains("text=12");
     assertThat(browser.run("return document.activeElement.id").getAsString()).isEqualTo("text");
+  }
+
+  @Test
+  void backButtonReturnsToTheSamePlaceInAList() {
+    IntStream.range(0, 100).forEach(i -> shop.put("/scrolled/%03d".formatted(i), "x"));
+    open("keys?below=/scrolled/");
+    browser.click("tbody tr:last-child a");
+    awaitText("h1", "099");
+
+    browser.run("history.back()");
+
+    awaitText("#summary", "100 keys");
+    assertThat(browser.run("return scrollY").getAsInt()).isGreaterThan(1000);
+  }
+
+  @Test
+  void prefixThatEndsWithinANameShowsWholeNames() {
+    shop.put("/app/item-25", "");
+    shop.put("/app/item-250", "");
+
+    open("keys?below=/app/item-25");
+
+    awaitText("tbody tr:first-child .main", "item-25");
+    awaitText("tbody tr:last-child .main", "item-250");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "2027-02-31, false", "2027-01-09 25:00, false", "soon, false", "yesterday 23:30, true",
+    "9:05, true", "2027-01-09T13:32:08Z, true", "2027-01-09T13:32:08.5+01:00, true", "2h ago, true"
+  })
+  void momentDialogAcceptsOnlyRealTimes(String time, boolean valid) {
+    open("keys");
+    browser.click("#moment");
+
+    browser.type("#at-time", time);
+
+    assertThat(
+            browser.run("return document.getElementById('at-time').validity.valid").getAsBoolean())
+        .isEqualTo(valid);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "text=web, keys that contain \"web\"",
+    "below=/registry/configmaps/, keys below /registry/configmaps/"
+  })
+  void filteredRestoreSaysThatItIsPartial(String filter, String keys) throws IOException {
+    String name = "filtered-" + filter.length();
+    String namespace = "/registry/namespaces/" + name;
+    String map = "/registry/configmaps/%s/web".formatted(name);
+    String object =
+        "{\"apiVersion\": \"v1\", \"kind\": \"%s\", \"metadata\": {\"name\": \"%s\"%s}}";
+    shop.put(namespace, object.formatted("Namespace", name, ""));
+    shop.put(map, object.formatted("ConfigMap", "web", ", \"namespace\": \"" + name + "\""));
+    shop.put(
+        namespace,
+        object.formatted("Namespace", name, ", \"deletionTimestamp\": \"2026-12-18T03:10:00Z\""));
+    shop.delete(map);
+    shop.delete(namespace);
+
+    open("deleted?namespace=" + name + "&" + filter);
+    awaitText("tbody", "namespace " + name + ", 1 object only " + keys);
+    browser.click(".incidents .button");
+    awaitText("h1", "was deleted: only " + keys);
+    browser.click("#save-manifests");
+
+    awaitText("#command", "-partial.yaml");
+    String command = browser.text("#command");
+    Path file = browser.downloads().resolve(command.substring(command.lastIndexOf(' ') + 1));
+    await().until(() -> Files.exists(file));
+    assertThat(Files.readString(file)).startsWith("# A filter limits this file to " + keys + ".\n");
+
+    browser.click("#partial a");
+    awaitText("tbody", "namespace " + name + ", 2 objects");
+    browser.click(".incidents .button");
+    awaitText(".objects", "Namespace " + name, "ConfigMap");
+    assertThat(browser.text("#partial")).isEmpty();
+
+    browser.click("#deletions a[href*='below=/registry/configmaps/']");
+    awaitText("#partial", "keys below /registry/configmaps/");
   }
 
   @Test
@@ -210,9 +173,9 @@ class ConsoleIT extends OpenConsole {
               .compact(
                   CompactionRequest.newBuilder().setRevision(newest).setPhysical(true).build());
 
-      open(own, "keys?below=/past/&text=needle&at=" + then);
-
-      awaitText("tbody", "needle");
+      try (Visit _ = open(own, "keys?below=/past/&text=needle&at=" + then)) {
+        awaitText("tbody", "needle");
+      }
     }
   }
 
@@ -273,7 +236,7 @@ class ConsoleIT extends OpenConsole {
   void urlWithInvalidPointInTimeShowsError() {
     open("keys?at=yesterday");
 
-    awaitText("[role=alert]", "\"yesterday\" is neither a time nor a revision.");
+    awaitText("main [role=alert]", "\"yesterday\" is neither a time nor a revision.");
     browser.click("#past a");
     awaitText("#summary", "key");
   }
@@ -314,6 +277,7 @@ class ConsoleIT extends OpenConsole {
     awaitText("#preview pre", "a: kept", "you left it out");
     browser.click("#save-manifests");
     awaitText(".notice.good", "2 objects", "Namespace, ConfigMap");
+    assertThat(focused()).isEqualTo("save-manifests");
     String command = browser.text("#command");
     assertThat(command).startsWith("kubectl apply --server-side -f rowan-lost-");
     Path file = browser.downloads().resolve(command.substring(command.lastIndexOf(' ') + 1));
@@ -417,7 +381,7 @@ class ConsoleIT extends OpenConsole {
     open("live?below=/live/");
     awaitText("#summary", "Watching");
     shop.put("/live/a", "1");
-    awaitText("tbody", "created", "a");
+    awaitText("tbody", "created", "a", "1 B");
 
     browser.click("#pause");
     shop.put("/live/b", "1");
@@ -468,20 +432,28 @@ class ConsoleIT extends OpenConsole {
     assertThat(browser.run(withRandom(check)).getAsString()).isEmpty();
   }
 
-  /** No page is wider than the window, even in the narrowest window. */
-  @Test
-  void pagesFitOnPhoneScreen() {
-    browser.resize(360, 740, true);
-    Stream.of("", "keys", "changes", "deleted", "live", "key?key=" + SampleObjects.WEB)
-        .forEach(place -> {
-          open(place);
-          await().until(() -> !browser.text("#title").isEmpty());
-          assertThat(browser.text(".notice.bad")).as(place).isEmpty();
-          assertThat(browser.run("return document.documentElement.scrollWidth").getAsInt())
-              .as(place)
-              .isLessThanOrEqualTo(360);
-        });
-    browser.resize(1280, 800, false);
+  /** No page is wider than the window, whatever the length of the names. */
+  @ParameterizedTest
+  @ValueSource(ints = {360, 700, 1000})
+  void pagesFitInTheWindow(int width) {
+    shop.put("/registry/validatingadmissionpolicybindings/system-" + "long".repeat(12), "x");
+    shop.put("/registry/horizontalpodautoscalers/kube-node-lease-and-more/web", "x");
+    browser.resize(width, 740, true);
+    try {
+      for (String place :
+          List.of("", "keys", "changes", "deleted", "live", "key?key=" + SampleObjects.WEB)) {
+        open(place);
+        await().until(() -> !browser.text("#title").isEmpty());
+        assertThat(browser.text(".notice.bad")).as(place).isEmpty();
+        assertThat(browser.run("return document.documentElement.scrollWidth").getAsInt())
+            .as(place)
+            .isLessThanOrEqualTo(width);
+      }
+      open("");
+      awaitText(".tree thead", "Keys", "Size", "Old revisions", "Writes/s");
+    } finally {
+      browser.resize(1280, 800, false);
+    }
   }
 
   /** The summary arrives after the view, so a click could otherwise miss its target. */

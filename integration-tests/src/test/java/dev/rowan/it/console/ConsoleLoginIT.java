@@ -93,7 +93,7 @@ class ConsoleLoginIT {
       awaitText(browser, "h1", "Log in");
       browser.type("#name", "alice");
       browser.type("#password", "wrong" + Browser.ENTER);
-      awaitText(browser, "[role=alert]", "invalid user ID or password");
+      awaitText(browser, "main [role=alert]", "invalid user ID or password");
       browser.type("#password", PASSWORD + Browser.ENTER);
       awaitText(browser, "pre", "hello");
 

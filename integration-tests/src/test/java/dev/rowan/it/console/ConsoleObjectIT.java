@@ -10,6 +10,8 @@ import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests the console's page for a single key: its value, its list of changes, and the diffs between
@@ -22,7 +24,7 @@ class ConsoleObjectIT extends OpenConsole {
     open("key?key=" + SampleObjects.WEB);
     awaitText("pre", "apiVersion: apps/v1", "replicas: 3");
 
-    awaitText(".timeline", "replicas: 2 → 3");
+    awaitText(".timeline", "replicas: 2 → 3, author not recorded by Kubernetes");
     browser.click(".timeline li:nth-child(2) a");
     awaitText("pre", "replicas: 2");
     browser.click("#tab-Difference");
@@ -64,14 +66,15 @@ class ConsoleObjectIT extends OpenConsole {
               .compact(
                   CompactionRequest.newBuilder().setRevision(newest).setPhysical(true).build());
 
-      open(withoutHistory, "key?key=/quiet/a");
-      browser.click(".timeline li a");
-      await().until(() -> urlFragment().contains("rev="));
-      awaitText("pre", "new");
-      browser.click("#tab-Difference");
+      try (Visit _ = open(withoutHistory, "key?key=/quiet/a")) {
+        browser.click(".timeline li a");
+        await().until(() -> urlFragment().contains("rev="));
+        awaitText("pre", "new");
+        browser.click("#tab-Difference");
 
-      awaitText(".notice", "The history no longer has the value at revision 2");
-      assertThat(browser.text("pre")).contains("new");
+        awaitText(".notice", "The history no longer has the value at revision 2");
+        assertThat(browser.text("pre")).contains("new");
+      }
       var _ = browser.log(); // Discard the browser's log entry for the rejected request.
     }
   }
@@ -87,6 +90,7 @@ class ConsoleObjectIT extends OpenConsole {
 
     awaitText("pre", "password: b3BlbiBzZXNhbWU=");
     awaitText("#decoded", "open sesame");
+    assertThat(focused()).isEqualTo("title");
     assertThat(server.process().log()).contains("the values of secrets were asked for");
   }
 
@@ -242,5 +246,36 @@ class ConsoleObjectIT extends OpenConsole {
     open("key?key=/json/a");
 
     awaitText("pre", "  \"id\": 12345678901234567890,\n", "    {}\n", "  \"text\": \"a, {b\"\n}");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          a       | a\\n     | a\\u{a}
+          a\\nb   | a\\r\\nb | a\\u{d}
+          {"a":1} | {"a": 1} | {"a": 1}
+          """)
+  void differenceInWhiteSpaceIsVisible(String before, String after, String shown) {
+    shop.put("/space/a", before.translateEscapes());
+    shop.put("/space/a", after.translateEscapes());
+
+    open("key?key=/space/a");
+    browser.click("#tab-Difference");
+
+    awaitText("pre ins", shown);
+  }
+
+  @Test
+  void backToNowLeavesTheSelectedRevision() {
+    long old = shop.put("/now/a", "old");
+    shop.put("/now/a", "new");
+    open("key?key=/now/a&at=%s&rev=%1$s".formatted(old));
+    awaitText("pre", "old");
+
+    browser.click("#past a");
+
+    awaitText("pre", "new");
   }
 }

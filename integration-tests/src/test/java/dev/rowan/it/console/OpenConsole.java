@@ -54,11 +54,22 @@ abstract class OpenConsole {
   }
 
   static void open(String urlFragment) {
-    open(server, urlFragment);
+    var _ = open(server, urlFragment);
   }
 
-  static void open(Server shown, String urlFragment) {
+  /** An open page. It must be left before its server stops, or its next heartbeat logs an error. */
+  interface Visit extends AutoCloseable {
+    @Override
+    void close();
+  }
+
+  static Visit open(Server shown, String urlFragment) {
     browser.load("http://127.0.0.1:" + shown.port() + "/console/#/" + urlFragment);
+    return () -> browser.load("about:blank");
+  }
+
+  static String focused() {
+    return browser.run("return document.activeElement.id").getAsString();
   }
 
   static void awaitText(String selector, String... texts) {

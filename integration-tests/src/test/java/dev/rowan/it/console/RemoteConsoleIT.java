@@ -92,6 +92,19 @@ class RemoteConsoleIT {
 
       await().untilAsserted(() -> assertThat(browser.text("pre")).contains("hello"));
       assertThat(browser.log()).isEmpty();
+
+      server.running().stop();
+      browser.click("#refresh");
+      await()
+          .untilAsserted(
+              () -> assertThat(browser.text("main")).contains("The server is not responding."));
+      server.running().startAgain();
+      await().untilAsserted(() -> assertThat(browser.text("pre")).contains("hello"));
+
+      browser.click("#brand");
+      await()
+          .untilAsserted(
+              () -> assertThat(browser.text("#certificates")).contains("--cert-file expires in"));
     }
   }
 

@@ -45,6 +45,7 @@ public final class Console {
           "elements.js",
           "explain.js",
           "format.js",
+          "heartbeat.js",
           "incidents.js",
           "keys.js",
           "kubernetes.js",

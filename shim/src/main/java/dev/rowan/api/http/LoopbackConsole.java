@@ -1,10 +1,14 @@
 package dev.rowan.api.http;
 
+import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.memory.MemoryPool;
 import dev.rowan.net.grpc.EventLoops;
+import dev.rowan.raft.RaftConfig.Listener;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -18,6 +22,7 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -114,13 +119,38 @@ public final class LoopbackConsole implements AutoCloseable {
     @Override
     public <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
       return READS.contains(method.getFullMethodName())
-          ? server.get().newCall(method, options)
+          ? new Forwarded<>(server.get().newCall(method, options))
           : new Refused<>();
     }
 
     @Override
     public String authority() {
       return server.get().authority();
+    }
+  }
+
+  /** Replaces gRPC's own words for a failed connection, such as "io exception". */
+  private static final class Forwarded<Q, R> extends SimpleForwardingClientCall<Q, R> {
+    Forwarded(ClientCall<Q, R> call) {
+      super(call);
+    }
+
+    @Override
+    public void start(Listener<R> listener, Metadata headers) {
+      super.start(
+          new SimpleForwardingClientCallListener<>(listener) {
+            @Override
+            public void onClose(Status status, Metadata trailers) {
+              boolean failed =
+                  status.getCode() == Status.Code.UNAVAILABLE
+                      && Stream.of(EtcdError.values())
+                          .noneMatch(error -> error.text().equals(status.getDescription()));
+              super.onClose(
+                  failed ? status.withDescription("The server is not responding.") : status,
+                  trailers);
+            }
+          },
+          headers);
     }
   }
 

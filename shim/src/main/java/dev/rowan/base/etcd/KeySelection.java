@@ -2,6 +2,9 @@ package dev.rowan.base.etcd;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.proto.rowanpb.KeyFilter;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /** Filters the keys of a range by substring or by Kubernetes namespace. Immutable. */
 public final class KeySelection {
@@ -23,6 +26,9 @@ public final class KeySelection {
   private final boolean ignoreCase;
   private final byte[][] excludedPrefixes;
 
+  /** The search string in lower case, if its case is ignored and it is text beyond ASCII. */
+  private final @Nullable String text;
+
   /** Creates a selection from a filter. An empty field of the filter excludes no keys. */
   public KeySelection(KeyFilter filter) {
     this.containing = filter.getContaining().toByteArray();
@@ -31,6 +37,10 @@ public final class KeySelection {
     for (int i = 0; ignoreCase && i < containing.length; i++) {
       containing[i] = lower(containing[i]);
     }
+    String decoded = filter.getContaining().toStringUtf8();
+    boolean beyondAscii =
+        filter.getContaining().isValidUtf8() && decoded.length() < containing.length;
+    this.text = ignoreCase && beyondAscii ? decoded.toLowerCase(Locale.ROOT) : null;
     this.excludedPrefixes =
         filter.getWithoutPrefixesList().stream()
             .map(ByteString::toByteArray)
@@ -68,6 +78,9 @@ public final class KeySelection {
   private boolean contains(byte[] key) {
     if (containing.length == 0) {
       return true;
+    }
+    if (text != null) {
+      return new String(key, StandardCharsets.UTF_8).toLowerCase(Locale.ROOT).contains(text);
     }
     int first = containing[0] | CASE_BIT;
     int last = key.length - containing.length;

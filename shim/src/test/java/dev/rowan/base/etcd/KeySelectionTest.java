@@ -83,6 +83,9 @@ class KeySelectionTest {
     "/a/web, WEB, true",
     "/a/[, {, false",
     "/a/we, web, false",
+    "/a/Ünï, ünï, true",
+    "/a/ünï, ÜNÏ, true",
+    "/a/uni, ünï, false",
     "/noise/web, web, false"
   })
   void filterCanIgnoreCaseAndExcludePrefixes(String key, String text, boolean passes) {

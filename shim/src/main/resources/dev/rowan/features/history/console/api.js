@@ -14,10 +14,15 @@ export class Failure extends Error {
   get needsLogin() {
     return this.code === 16 || /user name is empty|invalid auth token|revision of auth store is old/.test(this.message);
   }
+
+  /** Returns whether the same request may succeed once the server is back. */
+  get isAway() {
+    return this.code === UNREACHABLE || this.code === UNAVAILABLE;
+  }
 }
 
 /** The error code for a request that got no response. All other codes are gRPC status codes. */
-export const UNREACHABLE = -1;
+const UNREACHABLE = -1;
 
 const INVALID_ARGUMENT = 3;
 
@@ -25,7 +30,7 @@ const INVALID_ARGUMENT = 3;
 export const OUT_OF_RANGE = 11;
 
 /** The server is starting or is waiting for its database. */
-export const UNAVAILABLE = 14;
+const UNAVAILABLE = 14;
 
 export function user() {
   return name;
@@ -73,7 +78,9 @@ function failure(text, response) {
     const error = answer.error ?? answer;
     return new Failure(error.code, error.message || `status ${response.status}`);
   } catch {
-    return new Failure(response.status, text.trim() || `status ${response.status}`);
+    // These statuses come from a proxy in front of the server.
+    return [502, 503, 504].includes(response.status)
+      ? unreachable({}) : new Failure(response.status, text.trim() || `status ${response.status}`);
   }
 }
 

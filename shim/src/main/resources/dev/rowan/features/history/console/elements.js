@@ -2,7 +2,7 @@
 // markup.
 
 import {show} from './bytes.js';
-import {Failure, UNAVAILABLE, UNREACHABLE, isRevision} from './api.js';
+import {Failure, isRevision} from './api.js';
 import {ago, time, zone} from './format.js';
 
 /** The maximum number of key bytes shown in lists and paths. A key may have a million path segments. */
@@ -31,12 +31,40 @@ export function flat(children) {
   return children.flat(Infinity).filter(child => child !== false && child !== null && child !== undefined);
 }
 
+/** Replaces an element's children, but leaves unchanged ones alone, so that they keep their selection. */
+export function patch(parent, children) {
+  const old = [...parent.children];
+  keepFocus(() => old.length === children.length
+    ? old.forEach((each, i) => each.isEqualNode(children[i]) || each.replaceWith(children[i]))
+    : parent.replaceChildren(...children));
+}
+
+/** Moves the focus, and any text typed since the page was rendered, to the new element with the same id. */
+export function keepFocus(replaceElements) {
+  const old = document.activeElement;
+  const isField = old?.matches('input:not([type=checkbox])') && old.id !== 'password';
+  replaceElements();
+  const now = old?.id && old !== document.activeElement && document.getElementById(old.id);
+  if (!now || now === old) {
+    return false;
+  }
+  now.focus({preventScroll: true});
+  if (isField && old.value !== old.defaultValue) {
+    now.value = old.value;
+  }
+  if (isField && old.selectionStart !== null) {
+    now.setSelectionRange(old.selectionStart, old.selectionEnd);
+  }
+  return true;
+}
+
 /**
- * Renders a key with its last segment emphasised, optionally omitting the prefix that all keys in a list
- * share.
+ * Renders a key with its last segment emphasised, optionally omitting the whole segments of a prefix that all
+ * keys in a list share.
  */
-export function keyText(bytes, shared = '') {
-  const whole = bytes.startsWith(shared) ? bytes.slice(shared.length) : bytes;
+export function keyText(bytes, prefix = '') {
+  const shared = prefix.slice(0, prefix.lastIndexOf('/') + 1);
+  const whole = (bytes.startsWith(shared) && bytes.slice(shared.length)) || bytes;
   // Avoid truncating in the middle of a UTF-8 character.
   const rest = whole.length > KEY_CHARS_MAX
     ? whole.slice(0, KEY_CHARS_MAX).replace(/[\xc0-\xff][\x80-\xbf]{0,3}$/, '') + '...' : whole;
@@ -73,6 +101,7 @@ export function notice(kind, ...children) {
 }
 
 const ADVICE = [
+  [/not responding/, 'Check that it is running and that you are connected.'],
   [/permission denied/, 'Your roles do not allow this. Open keys that you have access to, or ask an administrator for a role that can read these keys.'],
   [/neither a time nor a revision/, 'Choose a time or revision with the button at the top.'],
   [/no timestamps for its revisions|which revision it had/, 'Choose a revision instead of a time, with the button at the top.'],
@@ -89,13 +118,12 @@ export function problem(error, retry) {
   }
   const known = ADVICE.find(([words]) => words.test(error.message));
   const advice = known ? known[1]
-    : error.code === UNREACHABLE ? 'Check that it is running and that you are connected, then try again.'
-      : error.code === UNAVAILABLE ? 'The server is starting or is waiting for its database. Try again in a moment.'
-        : "Try again. If that doesn't help, read the server's log.";
+    : error.isAway ? 'The server is starting or is waiting for its database. Try again in a moment.'
+      : "Try again. If that doesn't help, read the server's log.";
   return h('div', {class: 'notice bad', role: 'alert'},
     h('p', {}, h('strong', {}, error.message)),
     h('p', {}, advice),
-    retry && h('p', {}, h('button', {type: 'button', click: retry}, 'Try again')));
+    retry && h('p', {}, h('button', {type: 'button', id: 'retry', click: retry}, 'Try again')));
 }
 
 /** Returns a button that copies text to the clipboard and then briefly shows "Copied". */

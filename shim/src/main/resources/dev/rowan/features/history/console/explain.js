@@ -4,6 +4,7 @@
 import {call} from './api.js';
 import {fromText, show} from './bytes.js';
 import {h} from './elements.js';
+import {objectOf} from './kubernetes.js';
 
 const KNOWN_MAX = 5000;
 const DIFFERENCES_MAX = 3;
@@ -18,6 +19,11 @@ function idOf(row) {
 /** Returns a row's explanation, or undefined if it hasn't arrived yet. */
 function explanationOf(row) {
   return row.explanation ?? known.get(idOf(row));
+}
+
+/** Returns the time of a change whose explanation has arrived, if the history knows it. */
+export function timeOf(row) {
+  return explanationOf(row)?.time_ms;
 }
 
 /** Returns whether a change is known to affect only the object's status. */
@@ -40,7 +46,7 @@ export async function explain(request, rows, signal, draw) {
   while (left > 0 && !rows.every(explanationOf)) {
     const answer = await call('history/changes', {...asked, limit: left}, signal).catch(() => ({}));
     for (const row of answer.rows ?? []) {
-      known.set(idOf(row), row.explanation ?? {});
+      known.set(idOf(row), {...row.explanation, time_ms: row.time_ms});
     }
     draw();
     left = answer.more ? left - (answer.rows?.length ?? 0) : 0;
@@ -50,14 +56,16 @@ export async function explain(request, rows, signal, draw) {
 
 /** Renders a row's changed fields and its field manager, such as "image: web:1 → web:2, by helm". */
 export function whatChanged(row) {
-  const {differences = [], more_differences: more = 0, manager} = explanationOf(row) ?? {};
+  const {differences = [], more_differences: more = 0, manager, kind} = explanationOf(row) ?? {};
+  const isObject = kind || (row.deleted && objectOf(atob(row.kv.key)));
   const shown = differences.slice(0, isStatus(row) ? 1 : DIFFERENCES_MAX);
   const others = differences.length - shown.length + Number(more);
   const parts = [
     ...shown.map(({path = '', field, text = ''}) => h('span', {title: visible(path)},
       field && [h('span', {class: 'name'}, visible((isStatus(row) ? 'status ' : '') + shortPath(path, field))), ': '], visible(text))),
     others > 0 && `${others} more`,
-    manager && h('span', {class: 'quiet'}, 'by ', visible(manager)),
+    manager ? h('span', {class: 'quiet'}, 'by ', visible(manager))
+      : isObject && h('span', {class: 'quiet'}, 'author not recorded by Kubernetes'),
   ].filter(Boolean);
   return h('span', {class: isStatus(row) ? 'what quiet' : 'what'}, parts.map((part, i) => [i > 0 && ', ', part]));
 }

@@ -10,7 +10,7 @@ import {objectOf} from './kubernetes.js';
 import {sinceField} from './moment.js';
 import {link, reload} from './place.js';
 import {hasObjects, keyCells, keyHeads, timeHead} from './rows.js';
-import {heading, keyLink, noiseField, pages, range, scopeForm} from './scope.js';
+import {heading, keyLink, narrowing, noiseField, pages, range, scopeForm} from './scope.js';
 import {putBack, undelete} from './undelete.js';
 
 /** The number of deletions to fetch in the first request, which the view waits for, and in later requests. */
@@ -130,13 +130,14 @@ function table(place, all) {
     h('thead', {}, h('tr', {}, timeHead(), h('th', {}, 'Deleted'), h('th', {}, 'Now'), h('td', {colspan: 2}))),
     h('tbody', {}, all.toSorted((one, other) => other.first - one.first).map(each => {
       const scope = {below: each.below, namespace: each.namespace, text: place.values.text};
+      const part = narrowing({values: scope});
       const back = [...each.deleted.values()].filter(Boolean).length;
       const href = link(place, 'incident', {
         ...scope, noise: place.values.noise, since: each.before, until: each.last, whole: each.isWhole ? 1 : '', at: '',
       });
       return h('tr', {},
         h('td', {class: 'time'}, timeText(each.millis, 'short')),
-        h('td', {class: 'main'}, h('a', {href}, titleOf(each))),
+        h('td', {class: 'main'}, h('a', {href}, titleOf(each)), part && h('small', {}, ` only ${part.keys}`)),
         h('td', {class: 'time'}, back === each.deleted.size
           ? h('span', {class: 'kind created'}, back === 1 ? 'exists again' : 'all exist again')
           : h('span', {class: 'kind deleted'}, back > 0 ? `${each.deleted.size - back} missing` : 'missing')),
@@ -167,7 +168,9 @@ export async function incident(place, signal) {
   const rows = answer.rows ?? [];
   const keys = rows.map(row => atob(row.kv.key));
   const asObjects = hasObjects(keys);
-  const title = whole ? `Namespace ${show(namespace)} was deleted` : `Deleted ${namespace ? 'in' : 'below'} ${show(namespace || below)}`;
+  const part = narrowing(place, 'deleted');
+  const title = (whole ? `Namespace ${show(namespace)} was deleted` : `Deleted ${namespace ? 'in' : 'below'} ${show(namespace || below)}`)
+    + (part ? `: only ${part.keys}` : '');
   return {
     title,
     content: [
@@ -177,7 +180,7 @@ export async function incident(place, signal) {
       remark,
       rows.length === 0 ? notice('', 'The history has no such deletions.') : [
         asObjects || namespace
-          ? undelete({...range(place), deleted_since: moment(since), at: moment(until)}, namespace || below, since, signal)
+          ? undelete({...range(place), deleted_since: moment(since), at: moment(until)}, namespace || below, since, signal, part)
           : putBack(keys.length === 1 && !answer.more ? keys[0] : below, since),
         h('h2', {}, 'Deletions'),
         deletions(place, rows, asObjects),

@@ -7,7 +7,7 @@ import {count, number, size} from './format.js';
 import {noteOldest} from './moment.js';
 import {hasObjects, keyCells, keyHeads} from './rows.js';
 import {undelete} from './undelete.js';
-import {heading, isFiltered, keyLink, pages, range, scopeForm, searchOn} from './scope.js';
+import {heading, isFiltered, keyLink, narrowing, pages, range, scopeForm, searchOn} from './scope.js';
 
 const PAGE = 100;
 
@@ -28,7 +28,7 @@ export async function keys(place, signal) {
     content: [
       heading(place, 'Keys'),
       scopeForm(place),
-      at && rows.length > 0 && missingNow(() => undelete({...wanted, at: moment(at)}, place.values.namespace || below, at, signal)),
+      at && rows.length > 0 && missingNow(() => undelete({...wanted, at: moment(at)}, place.values.namespace || below, at, signal, narrowing(place))),
       rows.length === 0 && answer.more
         ? searchOn(place, next(answer), ask, next, nothing)
         : h('p', {class: 'quiet', id: 'summary'}, rows.length > 0 ? summary(rows, answer, total, from) : nothing),

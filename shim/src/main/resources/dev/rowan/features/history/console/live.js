@@ -1,11 +1,11 @@
 // Shows the changes under a prefix as they happen.
 
-import {Failure, UNAVAILABLE, UNREACHABLE, stream} from './api.js';
+import {Failure, stream} from './api.js';
 import {below, show} from './bytes.js';
 import {h, notice, problem, timeText} from './elements.js';
-import {explain, whatChanged} from './explain.js';
+import {explain, timeOf, whatChanged} from './explain.js';
 import {count, size} from './format.js';
-import {reload} from './place.js';
+import {reload, sameKeys} from './place.js';
 import {keyCells, keyHeads, timeHead} from './rows.js';
 import {heading, isKubernetes, keyLink, noiseField, passes, quietRange, scopeForm} from './scope.js';
 
@@ -20,7 +20,10 @@ export async function live(place, signal) {
   const status = h('p', {class: 'quiet', id: 'summary', role: 'status'}, 'Connecting…');
   const body = h('tbody', {});
   const error = h('div', {});
-  const view = {place, status, body, waiting: [], seen: 0, paused: false, next: 0, drawn: false, unexplained: []};
+  const view = {
+    place, status, body, error, waiting: [], seen: 0, paused: false, next: 0, drawn: false, unexplained: [],
+    connected: false, connection: null, replayedThrough: 0,
+  };
   const created = new Promise(resolve => { view.created = resolve; });
   const pause = h('button', {type: 'button', id: 'pause', 'aria-pressed': 'false', click: () => {
     view.paused = !view.paused;
@@ -43,12 +46,15 @@ export async function live(place, signal) {
     if (failure.needsLogin) {
       reload();
     } else {
-      status.textContent = 'The watch has ended.';
+      view.ended = true;
+      draw(view);
       error.replaceChildren(problem(failure, reload));
     }
   });
   return {
     title: `Live ${show(place.values.below ?? '')}`,
+    // The stream of a frozen server, or over a broken network, stays open without any message.
+    update: ({failure}) => failure?.isAway && view.connection.abort(),
     content: [
       heading(place, 'Live'),
       scopeForm(place, noiseField(place)),
@@ -70,7 +76,10 @@ async function keepExplaining(view, signal) {
   while (!signal.aborted) {
     const lines = view.unexplained.splice(0).reverse();
     await explain(quietRange(view.place), lines.map(line => line.row), signal,
-      () => lines.forEach(line => line.cell.replaceChildren(whatChanged(line.row))));
+      () => lines.forEach(line => {
+        line.element.firstChild.replaceChildren(timeText(line.time || timeOf(line.row), 'short'));
+        line.element.lastChild.replaceChildren(whatChanged(line.row));
+      }));
     await new Promise(resolve => setTimeout(resolve, EXPLAIN_MS));
   }
 }
@@ -78,15 +87,16 @@ async function keepExplaining(view, signal) {
 /** Watches until the user leaves the view, and reconnects if the server becomes unavailable. */
 async function follow(view, signal) {
   while (!signal.aborted) {
+    view.connection = new AbortController();
     try {
-      await watch(view, signal);
+      await watch(view, AbortSignal.any([signal, view.connection.signal]));
     } catch (error) {
-      const isAway = error.code === UNREACHABLE || error.code === UNAVAILABLE;
-      if (!isAway || view.next === 0) {
+      if (!(error.isAway || view.connection.signal.aborted) || view.next === 0) {
         throw error;
       }
     }
-    view.status.textContent = 'The connection was lost. Trying again…';
+    view.connected = false;
+    draw(view);
     await new Promise(resolve => setTimeout(resolve, RETRY_MS));
   }
 }
@@ -95,10 +105,21 @@ async function watch(view, signal) {
   const {below: prefix = ''} = view.place.values;
   const request = {...below(prefix), ...(view.next > 0 && {start_revision: view.next})};
   for await (const message of stream('watch', {create_request: request}, signal)) {
+    if (Number(message.compact_revision) > 0) {
+      view.next = Number(message.compact_revision);
+      view.error.replaceChildren(notice('bad',
+        `Changes before revision ${view.next} may be missing here, because they were compacted before they arrived. `,
+        h('a', {href: sameKeys(view.place, 'changes')}, 'Look for them in the history')));
+      return;
+    }
     if (message.canceled) {
       throw new Failure(0, message.cancel_reason || 'the server canceled the watch');
     }
-    view.created();
+    if (message.created) {
+      view.connected = true;
+      view.replayedThrough = Number(message.header.revision);
+      view.created();
+    }
     const events = message.events ?? [];
     // While past events are being sent, the header already contains the store's current revision.
     view.next = events.length > 0
@@ -108,10 +129,12 @@ async function watch(view, signal) {
       const key = atob(event.kv.key);
       if (passes(view.place, key)) {
         view.seen++;
-        // The value is dropped here, because the list doesn't show it.
+        const revision = Number(event.kv.mod_revision);
+        // The value is dropped here, because the list doesn't show it. Only the history knows the time of a
+        // change that happened while the page was disconnected.
         view.waiting.push({
-          key, time: Date.now(), deleted: event.type === 'DELETE', version: event.kv.version,
-          revision: Number(event.kv.mod_revision), bytes: Math.floor((event.kv.value ?? '').length * 3 / 4),
+          key, revision, time: revision > view.replayedThrough ? Date.now() : 0, deleted: event.type === 'DELETE',
+          version: event.kv.version, bytes: atob(event.kv.value ?? '').length,
         });
       }
     }
@@ -127,22 +150,28 @@ async function watch(view, signal) {
   }
 }
 
+function state({ended, connected, paused, waiting, seen}) {
+  return ended ? 'The watch has ended.'
+    : !connected ? 'The connection was lost. Trying again…'
+      : paused ? `Paused. ${count(waiting.length, 'newer change')}${waiting.length === ROWS_MAX ? ' or more' : ''}.`
+        : seen === 0 ? 'Watching. Changes appear here as they happen.' : `Watching. ${count(seen, 'change')} so far.`;
+}
+
 function draw(view) {
+  view.status.textContent = state(view);
   if (view.paused) {
-    view.status.textContent = `Paused. ${count(view.waiting.length, 'newer change')}${view.waiting.length === ROWS_MAX ? ' or more' : ''}.`;
     return;
   }
   const lines = view.waiting.map(event => row(view.place, event));
   view.unexplained = [...view.unexplained, ...view.waiting.map((event, i) => ({
-    row: {kv: {key: btoa(event.key), mod_revision: String(event.revision)}}, cell: lines[i].lastChild,
+    row: {kv: {key: btoa(event.key), mod_revision: String(event.revision)}, deleted: event.deleted},
+    time: event.time, element: lines[i],
   }))].slice(-EXPLAINED_MAX);
   view.body.prepend(...lines.reverse());
   view.waiting = [];
   while (view.body.rows.length > ROWS_MAX) {
     view.body.lastChild.remove();
   }
-  view.status.textContent = view.seen === 0
-    ? 'Watching. Changes appear here as they happen.' : `Watching. ${count(view.seen, 'change')} so far.`;
 }
 
 function row(place, event) {

@@ -1,18 +1,19 @@
-// Renders the view that the URL selects, and the elements that all views share.
+// Renders the view that the URL selects, and the elements that all views share. A view returns its `title` and
+// `content`, and may have an `update` function, which receives the result of each heartbeat.
 
 import {call, isRevision, logout, user} from './api.js';
 import {changes} from './changes.js';
-import {flat, h, problem} from './elements.js';
+import {flat, h, keepFocus, problem} from './elements.js';
+import {check, keepChecking} from './heartbeat.js';
 import {incident, incidents} from './incidents.js';
 import {keys} from './keys.js';
 import {live} from './live.js';
 import {loginForm} from './login.js';
 import {momentButton, pastSign} from './moment.js';
 import {hideSecrets, object} from './object.js';
-import {change, link, parse, replace, sameKeys} from './place.js';
+import {change, link, parse, reload, replace, sameKeys} from './place.js';
 import {ownPrefixes} from './roles.js';
 import {scopeForm} from './scope.js';
-import {identity, serverStatus} from './status.js';
 import {store} from './store.js';
 
 const VIEWS = {
@@ -50,7 +51,6 @@ async function render() {
   }
   const slow = setTimeout(() => main.classList.add('slow'), SLOW_MS);
   let page;
-  let failure;
   try {
     page = await view.show(place, calls.signal);
     page.shown = await withTime(place, page.shown, calls.signal);
@@ -58,7 +58,6 @@ async function render() {
     if (calls.signal.aborted) {
       return;
     }
-    failure = error;
     const own = view.label && !place.values.below && /permission denied/.test(error.message)
       && (await ownPrefixes().catch(() => []))[0];
     if (own && !calls.signal.aborted) {
@@ -72,6 +71,7 @@ async function render() {
     }
     page = error.needsLogin ? loginForm(error, render) : {
       title: 'Error',
+      update: ({failure, status}) => error.isAway && !failure?.isAway && !status?.unavailable && reload(),
       content: [
         h('h1', {tabindex: -1, id: 'title'}, view.label ?? 'Key'),
         // Keep the filter form, because the user may have access to other keys.
@@ -85,7 +85,8 @@ async function render() {
   if (!calls.signal.aborted) {
     main.classList.remove('slow');
     frame(place, page);
-    showServer(place, failure, calls.signal);
+    current.update = page.update;
+    check(calls.signal);
     const stays = swap(page);
     if (isNew && !stays) {
       scrollTo(0, clicked ? 0 : scrolled.get(url) ?? 0);
@@ -121,45 +122,19 @@ function frame(place, page) {
   document.getElementById('past').replaceChildren(...flat(pastSign(place, page.shown)));
 }
 
-/** Updates the header's summary of the server. The page doesn't wait for it, because a sick server takes seconds. */
-async function showServer(place, failure, signal) {
-  const status = failure?.needsLogin ? {} : await serverStatus(signal).catch(() => ({}));
-  if (!signal.aborted) {
-    document.getElementById('server').replaceChildren(...flat([identity(status, link(place, ''))]));
-  }
-}
-
 /**
- * Replaces the view, and returns whether the focused element has a counterpart in the new view. If so, the
+ * Replaces the view, and returns whether the focused control has a counterpart in the new view. If so, the
  * user can keep typing and the scroll position is preserved. Otherwise the new title gets the focus.
  */
 function swap(page) {
+  const wasInView = main.contains(document.activeElement);
   const moved = keepFocus(() => main.replaceChildren(...flat(page.content)));
   if (page.focus) {
     page.focus.focus();
-  } else if (clicked && !moved) {
+  } else if ((clicked || wasInView) && !moved) {
     document.getElementById('title')?.focus({preventScroll: true});
   }
-  return moved;
-}
-
-/** Moves the focus, and any text typed since the page was rendered, to the new element with the same id. */
-function keepFocus(replaceElements) {
-  const old = document.activeElement;
-  const isField = old?.matches('input:not([type=checkbox])') && old.id !== 'password';
-  replaceElements();
-  const now = old?.id && old !== document.activeElement && document.getElementById(old.id);
-  if (!now || now === old) {
-    return false;
-  }
-  now.focus({preventScroll: true});
-  if (isField && old.value !== old.defaultValue) {
-    now.value = old.value;
-  }
-  if (isField && old.selectionStart !== null) {
-    now.setSelectionRange(old.selectionStart, old.selectionEnd);
-  }
-  return true;
+  return moved && document.activeElement.id !== 'title';
 }
 
 addEventListener('hashchange', render);
@@ -175,3 +150,4 @@ addEventListener('click', event => {
 document.getElementById('skip').addEventListener('click', () => main.focus());
 history.scrollRestoration = 'manual';
 render();
+keepChecking(async (result, signal) => current.update?.(result, signal));

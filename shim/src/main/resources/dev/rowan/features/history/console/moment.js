@@ -4,11 +4,12 @@
 import {activity} from './activity.js';
 import {isRevision} from './api.js';
 import {field, flat, h, momentText, timeText} from './elements.js';
-import {time, zone} from './format.js';
+import {local, time, zone} from './format.js';
 import {change} from './place.js';
 
 const MINUTE = 60000;
 const UNITS = {s: 1000, m: MINUTE, h: 60 * MINUTE, d: 24 * 60 * MINUTE, w: 7 * 24 * 60 * MINUTE};
+const CLOCK = /^(\d{4}-\d\d-\d\d|today|yesterday)?[ t]?(?:(\d?\d:\d\d(?::\d\d)?)(?:\.\d+)? ?(z|[+-]\d\d:\d\d)?)?$/;
 const AGO = [
   [5, '5 minutes ago'], [15, '15 minutes ago'], [60, '1 hour ago'],
   [6 * 60, '6 hours ago'], [24 * 60, '1 day ago'],
@@ -31,16 +32,20 @@ function inUrl(millis) {
 }
 
 /**
- * Parses a local time in the console's format, or a relative time such as "2h ago", into epoch milliseconds.
- * Returns NaN for any other input.
+ * Parses a time such as "2026-12-24 03:10", "2026-12-24T03:10:00Z", "yesterday 23:30" or "2h ago" into epoch
+ * milliseconds. Returns NaN for any other input.
  */
 function fromLocal(value) {
   const [, amount, unit] = /^(\d{1,6}) *(s|secs?|seconds?|m|mins?|minutes?|h|hours?|d|days?|w|weeks?)(?: +ago)?$/.exec(value.trim()) ?? [];
   if (amount) {
     return Date.now() - amount * UNITS[unit[0]];
   }
-  const [, day, clock = '00:00'] = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d(?::\d\d)?))?$/.exec(value.trim()) ?? [];
-  return new Date(`${day}T${clock}`).getTime();
+  const [found, named = 'today', clock = '00:00', offset = ''] = CLOCK.exec(value.trim().toLowerCase()) ?? [];
+  const today = new Date();
+  const day = {today: () => local(today), yesterday: () => local(today.setDate(today.getDate() - 1))}[named]?.().slice(0, 10) ?? named;
+  // The browser would turn 31 February into a day in March.
+  return found && new Date(day).getUTCDate() === Number(day.slice(8))
+    ? Date.parse(`${day}T${clock.replace(/^\d:/, '0$&')}${offset.toUpperCase()}`) : NaN;
 }
 
 /**
@@ -82,7 +87,7 @@ export function pastSign(place, shown) {
     known
       ? [timeText(shown.time_ms), shown.revision && h('span', {class: 'quiet'}, ` · revision ${shown.revision}`)]
       : momentText(place.values.at)),
-  h('a', {class: 'button', href: change(place, {at: ''})}, 'Back to now')];
+  h('a', {class: 'button', href: change(place, {at: '', from: '', page: '', rev: '', with: ''})}, 'Back to now')];
 }
 
 async function choose(place) {

@@ -120,8 +120,10 @@ function difference(one, other) {
   const [before, after] = [indentJson(one.text), indentJson(other.text)];
   const why = before.why ?? after.why;
   const nothing = isHidden ? 'Nothing else differs.' : 'Both are the same.';
-  return why
-    ? [notice('', `The values are compared as stored, because one of them can't be formatted: ${why}.`), diffView(one.text, other.text, nothing)]
+  const asStored = why ? `one of them can't be formatted: ${why}`
+    : before.text === after.text && one.text !== other.text && 'they differ only in white space';
+  return asStored
+    ? [notice('', `The values are compared as stored, because ${asStored}.`), diffView(one.text, other.text, nothing)]
     : diffView(before.text, after.text, nothing);
 }
 

@@ -60,10 +60,25 @@ export function isFiltered(place) {
   return Boolean(place.values.namespace || place.values.text);
 }
 
+/**
+ * Describes the filters that leave out part of a namespace or prefix, and links to the given view without
+ * them. Returns null if there are none.
+ */
+export function narrowing(place, view = place.view) {
+  const {below: prefix = '', namespace, text} = place.values;
+  const isPartOfCluster = namespace && !'/registry/'.startsWith(prefix) && !prefix.endsWith('/registry/');
+  const filters = [isPartOfCluster && `below ${show(prefix)}`, text && `that contain "${show(text)}"`].filter(Boolean);
+  return filters.length === 0 ? null : {
+    keys: `keys ${filters.join(' ')}`,
+    href: link(place, view, {below: isPartOfCluster ? '' : prefix, namespace, noise: place.values.noise}),
+  };
+}
+
 /** Returns whether a key matches the URL's filters. Used for responses that the server can't filter. */
 export function passes(place, key) {
   const {namespace, text = ''} = place.values;
-  return key.toLowerCase().includes(text.toLowerCase())
+  const lower = bytes => (toText(bytes) ?? bytes).toLowerCase();
+  return (key.includes(text) || lower(key).includes(lower(text)))
     && !hiddenPrefixes(place).some(prefix => key.startsWith(prefix))
     && (!namespace || key.endsWith('/namespaces/' + namespace) || key.split('/').at(-2) === namespace);
 }

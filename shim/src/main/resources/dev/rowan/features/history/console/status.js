@@ -35,7 +35,8 @@ export function identity(status, href) {
     problems.length > 0 && h('span', {class: 'kind deleted'}, count(problems.length, 'problem')));
 }
 
-export function problemList({problems = []}) {
+export function problemList({name, problems = []}) {
   return h('section', {id: 'problems', 'aria-label': 'Problems'},
+    name && problems.length === 0 && notice('good', 'No problems found.'),
     problems.map(each => notice('bad', h('strong', {}, each.summary), ' ', each.next_step)));
 }

@@ -1,11 +1,11 @@
 // The overview of the store: its problems, its servers, and its usage by resource and namespace.
 
-import {call, user} from './api.js';
+import {Failure, call, user} from './api.js';
 import {show} from './bytes.js';
-import {h, keyText, notice, timeText} from './elements.js';
+import {flat, h, keyText, notice, patch, timeText} from './elements.js';
 import {count, number, rate, size} from './format.js';
 import {recentIncidents} from './incidents.js';
-import {change, link} from './place.js';
+import {change, link, reload} from './place.js';
 import {ownPrefixes} from './roles.js';
 import {scopeForm} from './scope.js';
 import {modeText, problemList, serverStatus} from './status.js';
@@ -17,34 +17,54 @@ const SHOWN_SECONDS_MAX = 86400;
 const ORDERS = {keys: 'Keys', bytes: 'Size', old_bytes: 'Old revisions', writes_per_second: 'Writes/s'};
 
 export async function store(place, signal) {
-  const {open} = place.values;
-  const status = await serverStatus(signal);
-  // The resources need a linearizable read, which would only time out while the server is unavailable.
-  // A mirror can serve that read without its source.
-  const [resources, parts] = status.unavailable && !status.follow ? [] : await Promise.all([
-    call('history/resources', {}, signal),
-    open && call('history/resources', {prefix: btoa(open)}, signal),
-  ]);
-  const list = resources?.resources ?? [];
   const recent = h('section', {id: 'recent'});
-  recentIncidents(place, INCIDENTS_MAX, signal).then(content => recent.append(...content));
+  const columns = h('div', {class: 'columns'});
+  const [age, summary, contents] = [h('small', {id: 'age'}), h('div', {}), h('div', {})];
+  const draw = async (status, calls) => {
+    const {open} = place.values;
+    // The resources need a linearizable read, which would only time out while the server is unavailable.
+    // A mirror can serve that read without its source.
+    const [resources, parts] = status.unavailable && !status.follow ? [] : await Promise.all([
+      call('history/resources', {}, calls),
+      open && call('history/resources', {prefix: btoa(open)}, calls),
+    ]);
+    const list = resources?.resources ?? [];
+    patch(contents, !resources ? [] : flat([
+      h('h2', {}, 'What fills the store'),
+      list.length > 0 ? table(place, list, (parts || {}).resources ?? []) : await nothing(place),
+      h('p', {class: 'quiet'},
+        'Writes per second are measured over the last minute. ',
+        place.values.at && 'These figures are current, regardless of the selected time.'),
+    ]));
+    age.replaceChildren('as of ', timeText(Date.now(), 'short'));
+    patch(summary, flat([problemList(status), Boolean(status.name) && h('dl', {class: 'figures', id: 'figures'},
+      usage(status, list), quota(place, status.quota ?? {}), backup(status), history(status), mirror(status.follow))]));
+    patch(columns, status.name ? flat([servers(status), certificates(status), recent]) : []);
+    if (resources) {
+      recentIncidents(place, INCIDENTS_MAX, signal).then(content => patch(recent, content));
+    }
+  };
+  await draw(await serverStatus(signal), signal);
   return {
     title: 'Store',
-    content: [
-      h('h1', {tabindex: -1, id: 'title'}, 'Store'),
-      problemList(status),
-      status.name && h('dl', {class: 'figures', id: 'figures'},
-        usage(status, list), quota(place, status.quota ?? {}), backup(status), history(status), mirror(status.follow)),
-      status.name && h('div', {class: 'columns'}, servers(status), certificates(status), recent),
-      resources && [
-        h('h2', {}, 'What fills the store'),
-        list.length > 0 ? table(place, list, (parts || {}).resources ?? []) : await nothing(place),
-        h('p', {class: 'quiet'},
-          'Writes per second are measured over the last minute. ',
-          place.values.at && 'These figures are current, regardless of the selected time.'),
-      ],
-    ],
+    content: [h('h1', {tabindex: -1, id: 'title'}, 'Store ', age), summary, columns, contents],
+    // If an update fails, the figures keep their earlier time.
+    update: async ({status, failure}, calls) => {
+      if (status) {
+        await draw(status, calls).catch(ignoreFailure);
+      } else if (failure.needsLogin) {
+        reload();
+      } else {
+        summary.querySelector('.notice.good')?.remove();
+      }
+    },
   };
+}
+
+function ignoreFailure(error) {
+  if (!(error instanceof Failure)) {
+    throw error;
+  }
 }
 
 /**
@@ -72,7 +92,7 @@ function figure(name, value, detail) {
 function share(name, used, most, label) {
   return figure(name, [
     size(used),
-    most > 0 && [h('span', {class: 'quiet'}, ` of ${size(most)}`), h('meter', {min: 0, max: most, high: most * 0.8, value: used, 'aria-label': label})],
+    most > 0 && [h('span', {class: 'quiet'}, ` of ${size(most)} (${Math.round(100 * used / most)} %)`), h('meter', {min: 0, max: most, high: most * 0.8, value: used, 'aria-label': label})],
   ]);
 }
 
@@ -117,9 +137,9 @@ function backup({backup: state}) {
   ];
 }
 
-function history({history_retention_ms: millis, history_bytes: bytes = 0}) {
+function history({history_retention_ms: millis, history_bytes: bytes = 0, history_shortened: shortened, history_reach_ms: reach = 0}) {
   return millis
-    ? figure('History kept for', duration(millis / 1000), `It uses ${size(bytes)}.`)
+    ? figure(shortened ? 'History shortened to' : 'History kept for', duration((shortened ? reach : millis) / 1000), `It uses ${size(bytes)}.`)
     : figure('History', 'None', 'Keep one with --history-retention.');
 }
 

@@ -23,12 +23,17 @@ const HIDDEN = 'The values are hidden';
  * @param name the name to use in the file name
  * @param at the point in time to use in the file name, in URL format
  * @param signal aborts the requests when the user leaves the view
+ * @param part the filters that make the file incomplete, from `narrowing`
  */
-export function undelete(wanted, name, at, signal) {
+export function undelete(wanted, name, at, signal, part = null) {
   const body = h('div', {}, h('p', {class: 'quiet'}, 'Collecting…'));
-  const job = {request: {...wanted, missing_only: true}, without: new Set(), name, at, signal};
+  const job = {request: {...wanted, missing_only: true}, without: new Set(), name, at, signal, part};
   attempt(body, signal, async () => choice(job, await collect(job.request, signal)));
-  return h('section', {class: 'panel', 'aria-labelledby': 'undelete'}, h('h2', {id: 'undelete'}, 'Bring back what is missing'), body);
+  return h('section', {class: 'panel', 'aria-labelledby': 'undelete'},
+    h('h2', {id: 'undelete'}, part ? 'Bring back a part of what is missing' : 'Bring back what is missing'),
+    part && h('div', {class: 'notice bad', id: 'partial'}, h('strong', {}, `A filter limits this to ${part.keys}.`), ' ',
+      h('a', {href: part.href}, 'Remove the filter'), ' to bring back everything.'),
+    body);
 }
 
 /** Returns a panel with the command that restores keys that aren't Kubernetes objects. */
@@ -99,7 +104,7 @@ function choice(job, file) {
         && h('p', {}, h('code', {}, 'rowan undelete KEY --write'), ' restores such a key exactly as it was stored.')),
     file.included.length > 0
       ? [objects(job, file.included, () => folded.open && refresh()), folded]
-      : lost.length === 0 && notice('', 'Nothing is missing: these objects exist now, or Kubernetes recreates them automatically.'),
+      : lost.length === 0 && notice('', job.part ? 'None of these objects' : 'Nothing', ' is missing: they exist now, or Kubernetes recreates them automatically.'),
     generated.length > 0 && h('details', {class: 'more'}, h('summary', {}, 'Objects that Kubernetes recreates automatically'), reasons(generated)),
     h('p', {}, withSecrets),
     warning,
@@ -151,33 +156,38 @@ function objects(job, entries, changed) {
 function step(job, secrets, id, label, ownership) {
   const result = h('div', {role: 'status'});
   const button = h('button', {type: 'button', class: ownership ? '' : 'chosen', id, click: async () => {
-    button.disabled = true;
+    // A disabled button would lose the focus.
+    if (button.ariaDisabled) {
+      return;
+    }
+    button.ariaDisabled = 'true';
     await attempt(result, job.signal, async () => {
       const file = await collect({...requestOf(job), ownership, show_secrets: secrets.checked}, job.signal);
-      return save(file, fileNameOf(job, `${ownership ? '-ownership' : ''}${secrets.checked ? '-with-secrets' : ''}`), ownership);
+      return save(file, job.part, fileNameOf(job, `${ownership ? '-ownership' : ''}${secrets.checked ? '-with-secrets' : ''}`), ownership);
     });
-    button.disabled = false;
+    button.ariaDisabled = null;
   }}, label);
   return [h('p', {}, button), result];
 }
 
-function fileNameOf({name, at}, suffix) {
+function fileNameOf({name, at, part}, suffix) {
   const moment = isRevision(at) ? at : local(Date.parse(at)).replaceAll(':', '');
   const clean = show(name).split('/').filter(Boolean).at(-1)?.replace(/[^A-Za-z0-9.-]+/g, '-') || 'store';
-  return `rowan-${clean}-${moment}${suffix}.yaml`;
+  return `rowan-${clean}-${moment}${part ? '-partial' : ''}${suffix}.yaml`;
 }
 
-function save({parts, included}, fileName, ownership) {
+function save({parts, included}, part, fileName, ownership) {
   if (included.length === 0) {
     return notice('', ownership ? 'No restored object is missing its owners or field managers.' : 'The file would be empty.');
   }
-  download(fileName, parts, 'application/yaml');
+  download(fileName, [part ? `# A filter limits this file to ${part.keys}.\n` : '', ...parts], 'application/yaml');
   const kinds = [...Map.groupBy(included, entry => entry.kind)].map(([kind, all]) => all.length === 1 ? kind : `${all.length} × ${kind}`);
   const hidden = included.filter(hasHiddenValues);
   return [
-    notice(hidden.length > 0 ? 'bad' : 'good',
+    notice(hidden.length > 0 || part ? 'bad' : 'good',
       h('p', {}, h('strong', {}, `${count(included.length, 'object')} in ${fileName}`)),
       h('p', {}, kinds.join(', ')),
+      part && h('p', {}, `The file has only ${part.keys}.`),
       hidden.length > 0 && h('p', {}, `kube-apiserver will refuse ${count(hidden.length, 'Secret')}. Save the file with their values.`)),
     h('p', {}, ownership
       ? 'If kubectl reports a conflict, save the file again:'

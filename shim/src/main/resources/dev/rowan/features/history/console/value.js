@@ -182,12 +182,15 @@ export function bytesView(bytes) {
 }
 
 /**
- * Renders the diff between two strings. Long unchanged sections are collapsed.
+ * Renders the diff between two strings. Long unchanged sections are collapsed. A carriage return is shown as
+ * an escape, and so is a final line feed that only one of the strings has.
  *
  * @param nothing the message to show if there is no difference
  */
 export function diffView(one, other, nothing) {
-  const steps = diff(linesOf(one), linesOf(other));
+  const marksEnd = one.endsWith('\n') !== other.endsWith('\n');
+  const lines = text => linesOf((marksEnd ? text.replace(/\n$/, '\\u{a}') : text).replaceAll('\r', '\\u{d}'));
+  const steps = diff(lines(one), lines(other));
   if (steps.every(step => step.kind === 'same')) {
     return h('p', {class: 'notice'}, nothing);
   }
