@@ -4,7 +4,7 @@
 
   <groupId>dev.rowan</groupId>
   <artifactId>rowan</artifactId>
-  <version>0.2.0</version>
+  <version>0.3.0</version>
   <packaging>pom</packaging>
   <name>Rowan</name>
   <description>The etcd v3 API over SQL databases.</description>

@@ -4,7 +4,7 @@
   <parent>
     <groupId>dev.rowan</groupId>
     <artifactId>rowan</artifactId>
-    <version>0.2.0</version>
+    <version>0.3.0</version>
   </parent>
   <artifactId>rowan-integration-tests</artifactId>
   <name>Rowan integration tests</name>

@@ -29,7 +29,7 @@ commonAnnotations:
 initContainers:
   - &container
     name: prepare
-    image: registry.example.com/rowan:0.2.0
+    image: registry.example.com/rowan:0.3.0
     command: [ls, /]
     securityContext:
       allowPrivilegeEscalation: false
