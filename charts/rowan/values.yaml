@@ -71,7 +71,8 @@ quorum:
       - ReadWriteOnce
     annotations: {}
   # The StatefulSet's field of the same name: whether to delete volumes when the release is
-  # uninstalled (whenDeleted) or scaled down (whenScaled). By default, volumes are retained.
+  # uninstalled (whenDeleted) or scaled down (whenScaled). By default, volumes are retained. Avoid
+  # whenScaled: Delete, because a restore scales to 0.
   persistentVolumeClaimRetentionPolicy: {}
 
 # Settings for file mode, with the same meaning as for a quorum.
@@ -134,7 +135,9 @@ allowUnauthenticated: false
 tls:
   # TLS for client connections, on port 2379.
   client:
-    # generated    a CA and certificates that the chart creates once. Helm must see the cluster
+    # generated    a CA and certificates that the chart creates once. Helm must see the cluster. They
+    #              outlive the release. To replace them, delete the Secrets rowan-generated-..., and
+    #              upgrade with this source set explicitly
     # certManager  certificates from cert-manager
     # secret       an existing Secret with tls.crt and tls.key
     # none         no TLS
@@ -272,6 +275,8 @@ probes:
 # get seven seconds to finish.
 terminationGracePeriodSeconds: 30
 
+# To remove a value in a parent chart, set it to null in the release's values, because Helm ignores
+# null in the parent's own values.yaml.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532

@@ -61,6 +61,26 @@ class DocsTest {
   }
 
   @Test
+  void manualAndEachReleasesNotesStayShort() throws IOException {
+    long words = 0;
+    for (Path document : Documents.all()) {
+      boolean manual =
+          (document.startsWith(Documents.DIRECTORY) && !document.startsWith(Documents.DEV))
+              || document.equals(Documents.README)
+              || document.startsWith(Sources.ROOT.resolve("charts"));
+      words += manual ? words(Files.readString(document)) : 0;
+    }
+
+    assertThat(words).isBetween(1L, 22_000L);
+    assertThat(Files.readString(Documents.CHANGELOG).split("(?m)^(?=## )", -1))
+        .allSatisfy(release -> assertThat(words(release)).isLessThanOrEqualTo(800));
+  }
+
+  private static long words(String text) {
+    return Pattern.compile("\\S+").matcher(text).results().count();
+  }
+
+  @Test
   void relativeLinksAndAnchorsResolve() throws IOException {
     for (Path document : Documents.all()) {
       for (String link : Documents.links(document)) {
@@ -136,12 +156,8 @@ class DocsTest {
     for (Path source : Sources.main()) {
       classes.put(Sources.simpleName(source), Sources.qualifiedName(source));
     }
-    List<List<String>> rows = new ArrayList<>();
-    for (Path directory : List.of(Documents.DIRECTORY, Documents.DEV)) {
-      List<List<String>> table = Documents.table(directory.resolve("limits.md"), "Fixed limits");
-      assertThat(table).isNotEmpty();
-      rows.addAll(table);
-    }
+    List<List<String>> rows = Documents.table(Documents.DEV.resolve("limits.md"), "Fixed limits");
+    assertThat(rows).isNotEmpty();
     for (List<String> row : rows) {
       String[] constant = Documents.plain(row.getLast()).split("\\.", 2);
       assertThat(classes).containsKey(constant[0]);

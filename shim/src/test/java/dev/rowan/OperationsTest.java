@@ -51,7 +51,7 @@ class OperationsTest {
           .forEach(lines::add);
     }
 
-    assertThat(lines).hasSizeGreaterThan(40);
+    assertThat(lines).hasSizeGreaterThan(25);
     assertThat(lines)
         .filteredOn(line -> literals.stream().noneMatch(quoted(line).asMatchPredicate()))
         .isEmpty();
@@ -85,7 +85,7 @@ class OperationsTest {
       quoted.addAll(Documents.groups(ERROR, Files.readString(document)));
     }
 
-    assertThat(quoted).hasSizeGreaterThan(30).isSubsetOf(known);
+    assertThat(quoted).hasSizeGreaterThan(15).isSubsetOf(known);
   }
 
   @Test

@@ -38,7 +38,7 @@ import java.util.regex.Pattern;
 /**
  * Cases for a server's information about itself, and for rejected membership changes (CL-1 to CL-6,
  * C-7, M-1 and X-6). Responses are compared by structure rather than by value. Peer URLs and
- * successful member additions are not compared (see docs/compatibility.md).
+ * successful member additions are not compared (see docs/dev/differences.md).
  */
 public final class ClusterCases {
   private static final Pattern VERSION = Pattern.compile("3\\.7\\.[0-9]+");

@@ -27,12 +27,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Executes the quorum runbooks in the chart's README, with the flags that Helm renders. The test
- * simulates Kubernetes by applying the effect of each kubectl command to its {@link Pods}.
+ * Executes the quorum runbooks in the chart's README and the manual, with the flags that Helm
+ * renders. The test simulates Kubernetes by applying the effect of each kubectl command to its
+ * {@link Pods}.
  */
 @Suite.Packages
 final class ChartRunbooksIT {
-  private static final Pattern BLOCK = Pattern.compile("(?ms)^```shell\n(.*?)^```$");
+  private static final Pattern BLOCK = Pattern.compile("(?ms)^ *```shell\n(.*?)^ *```$");
+  private static final Path README = Chart.DIRECTORY.resolve("README.md");
   private static final Pattern SET = Pattern.compile("--set (\\S+)");
   private static final Pattern ORDINAL = Pattern.compile("(?:rowan|restore)-(\\d)");
 
@@ -69,13 +71,13 @@ final class ChartRunbooksIT {
     loseVolume(1);
     pods.restart(1);
     assertThat(pods.servers().get(1).process().awaitExit()).isEqualTo(1);
-    runRunbook("Replace a member");
+    runRunbook(README, "Replace a member");
     assertHealthyWithAllData();
 
     loseVolume(1);
     loseVolume(2);
-    runRunbook("If the majority is lost");
-    runRunbook("Restore a snapshot");
+    runRunbook(README, "If the majority is lost");
+    runRunbook(Path.of("../docs/restore.md"), "A quorum on Kubernetes");
     assertHealthyWithAllData();
   }
 
@@ -111,13 +113,11 @@ final class ChartRunbooksIT {
         Chart.render("quorum-values.yaml", values.toArray(String[]::new)), "StatefulSet");
   }
 
-  /** Runs the shell blocks of the README section with the given bold title. */
-  private void runRunbook(String title) throws IOException {
-    String page = Files.readString(Chart.DIRECTORY.resolve("README.md"));
-    int start = page.indexOf("\n**" + title);
-    String section = page.substring(start, page.indexOf("\n**", start + 1));
+  /** Runs the shell blocks below a heading of a page. */
+  private void runRunbook(Path page, String heading) throws IOException {
+    String section = Files.readString(page).split("# " + heading + "\n", 2)[1].split("\n#", 2)[0];
     for (String block : BLOCK.matcher(section).results().map(each -> each.group(1)).toList()) {
-      String joined = block.replace("\\\n", " ").replace("&&\n", "&& ");
+      String joined = block.replaceAll("(?m)^ +", "").replace("\\\n", " ").replace("&&\n", "&& ");
       // The README shows the restore for one member only, so it is repeated for all three.
       for (int i = 0; i < (block.contains("restore-0") ? 3 : 1); i++) {
         for (String line : joined.replaceAll("(rowan|restore)-0", "$1-" + i).lines().toList()) {

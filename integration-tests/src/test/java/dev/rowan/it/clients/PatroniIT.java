@@ -60,7 +60,7 @@ final class PatroniIT {
   @BeforeEach
   void createCertificates() throws IOException {
     Exec.output(
-        new ProcessBuilder("bash", "-ec", block("security.md", "sh")).directory(files.toFile()));
+        new ProcessBuilder("bash", "-ec", block("start.md", "sh")).directory(files.toFile()));
   }
 
   private String recipe(Path directory, Server first) throws IOException {

@@ -124,7 +124,7 @@ final class KvHttpCases {
 
   /**
    * Mostly compares the structure of the responses, because their values differ from etcd's (see
-   * docs/compatibility.md).
+   * docs/dev/differences.md).
    */
   private static void server(HttpSide s) {
     s.shape("/v3/maintenance/status", "{}");

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 @Suite.Packages
 final class SystemdIT {
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```(?:shell|sh)\n(.*?)^```$");
+  private static final String ARCHIVE = "file:///var/lib/rowan-backup/archive";
   private static final String GET = "etcdctl get greeting --print-value-only";
 
   /** Returns the shell blocks below a heading of a page, up to the next heading. */
@@ -40,7 +41,7 @@ final class SystemdIT {
   @Test
   void packageKeepsDataThroughTlsBackupUpgradeRestoreAndPurge() throws IOException {
     try (SystemdMachine machine = new SystemdMachine(Packages.debian())) {
-      String install = commands("install.md", "Debian and Ubuntu");
+      String install = commands("start.md", "Install the package");
       assertThat(machine.run(install)).contains("No problems found.");
       machine.run("etcdctl put greeting hello");
       assertInstalledFilesWork(machine);
@@ -73,23 +74,22 @@ final class SystemdIT {
   }
 
   private static void secure(SystemdMachine machine) throws IOException {
-    machine.run(commands("security.md", "Create certificates"));
+    machine.run(commands("start.md", "Create certificates"));
     machine.run(
         "echo export ETCDCTL_ENDPOINTS=https://127.0.0.1:2379 ETCDCTL_CACERT=/root/ca.crt"
             + " ETCDCTL_CERT=/root/client.crt ETCDCTL_KEY=/root/client.key >env");
-    machine.run(commands("install.md", "Certificates"));
+    machine.run(commands("start.md", "Require certificates"));
 
     assertThat(machine.run("rowan status"))
         .contains("--cert-file", "CN=server", "No problems found.");
   }
 
   private static void backUp(SystemdMachine machine) throws IOException {
-    machine.run(
-        "openssl rand -base64 32 >backup.key; echo ETCD_BACKUP_URL=file:///var/lib/rowan-backup/archive >>/etc/rowan/rowan.env");
     // Uncomment the settings in the systemd drop-in, as its instructions require for backing up to
     // a directory.
     machine.run(
-        commands("backup.md", "systemd and Helm")
+        commands("start.md", "Turn on the backup")
+            .replace("s3://backups/prod", ARCHIVE)
             .replace(
                 "sudo systemctl daemon-reload",
                 "sed -i -E 's/^#([^ ])/\\1/' /etc/systemd/system/rowan.service.d/backup.conf\nsudo systemctl daemon-reload"));
@@ -98,8 +98,7 @@ final class SystemdIT {
         .atMost(Duration.ofMinutes(2))
         .until(() -> machine.exec("rowan status").output().contains("test restore passed"));
     assertThat(machine.run("rowan status")).contains("No problems found.");
-    assertThat(machine.exec("rowan backup verify file:///var/lib/rowan-backup/archive").output())
-        .contains("is encrypted");
+    assertThat(machine.exec("rowan backup verify " + ARCHIVE).output()).contains("is encrypted");
   }
 
   /** Upgrades to a copy of the installed package that has a higher version number. */
@@ -119,11 +118,7 @@ final class SystemdIT {
 
   /** Moves the data directory aside, and restores the store from the backup archive. */
   private static void restore(SystemdMachine machine) throws IOException {
-    machine.run(
-        commands("install.md", "Importing data")
-            .replace(
-                "copy.snapshot",
-                "file:///var/lib/rowan-backup/archive --backup-key-file backup.key"));
+    machine.run(commands("restore.md", "Under systemd").replace("s3://backups/prod", ARCHIVE));
 
     assertThat(machine.run(GET)).isEqualTo("hello\n");
     await()
@@ -158,7 +153,7 @@ final class SystemdIT {
           commands("install.md", "A separate disk")
               .replace("/dev/disk/by-label/rowan", "/disk")
               .replace("ext4 nofail 0 2", "none bind,nofail,x-systemd.requires=disk.service"));
-      machine.run(commands("install.md", "Debian and Ubuntu"));
+      machine.run(commands("start.md", "Install the package"));
       machine.run("etcdctl put greeting hello; test -e /disk/default.rowan; rm present");
 
       machine.reboot();
@@ -171,7 +166,7 @@ final class SystemdIT {
   @Test
   void packageLeavesDefaultPortToInstalledEtcd() throws IOException {
     try (SystemdMachine machine = new SystemdMachine(Packages.debian())) {
-      String install = commands("install.md", "Debian and Ubuntu");
+      String install = commands("start.md", "Install the package");
 
       assertThat(
               machine.run(

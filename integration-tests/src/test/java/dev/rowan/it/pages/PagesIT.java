@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 @Suite.Clients
 class PagesIT {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-  private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh\n(.*?)^```$");
+  private static final Pattern BLOCK = Pattern.compile("(?ms)^ *```sh\n(.*?)^ *```$");
   private static final Pattern MARK = Pattern.compile("(?m)^ *```(\\w*)$");
   private static final Set<String> MARKS =
       Set.of("", "sh", "shell", "console", "yaml", "xml", "java", "kotlin", "sql");
@@ -48,10 +48,9 @@ class PagesIT {
           "docs/history.md",
           "docs/many-clusters.md",
           "docs/migrate.md",
-          "docs/operations.md",
           "docs/quorum.md",
           "docs/security.md",
-          "docs/systems/kamaji.md",
+          "docs/start.md",
           "docs/troubleshooting.md");
 
   /** The commands that Kamaji runs for each tenant, followed by the tenants' own requests. */
@@ -177,23 +176,56 @@ class PagesIT {
     }
   }
 
+  /** Starts the server of the first page, loses its data, and follows the page on restoring. */
   @Test
-  void documentedOperationsCommandsSucceed() throws Exception {
-    try (Server server = Rowan.overSqlite();
-        PageShell shell = new PageShell("operations", server)) {
-      put(server, "a", "b");
-      String printed = shell.run(blocks("docs/operations.md"));
+  void securedStoreIsBackedUpAndRestored() throws Exception {
+    String serve =
+        blockBelow("docs/start.md", "Without systemd").replace("0.0.0.0", "127.0.0.1").strip()
+            + " &\n";
+    String restore =
+        prompted("docs/restore.md", "rowan restore")
+            .replace("s3://backups/prod", "file://$PWD/archive");
+    try (PageShell shell = new PageShell("start")) {
+      String printed =
+          shell.run(
+              createCertificates()
+                  + prompted("docs/start.md", "export")
+                  + serve
+                  + """
+                  until rowan status | grep 'Backup  *saved'; do sleep 1; done
+                  etcdctl put greeting hello
+                  kill $! && wait $!
+                  mv default.rowan lost
+                  """
+                  + restore
+                  + serve
+                  + """
+                  until rowan status | grep 'Backup  *saved'; do sleep 1; done
+                  rowan status
+                  etcdctl get greeting
+                  """);
 
-      assertThat(printed).contains("restored");
-      assertThat(shell.directory().resolve("default.rowan/rowan.db")).exists();
+      assertThat(printed)
+          .contains("restored the state of", "No problems found.", "greeting\nhello\n");
     }
+  }
+
+  /** Returns the first command that follows a prompt and starts with the given words. */
+  private static String prompted(String page, String words) throws IOException {
+    return Files.readAllLines(ROOT.resolve(page)).stream()
+            .map(String::strip)
+            .filter(line -> line.startsWith("$ " + words))
+            .findFirst()
+            .orElseThrow()
+            .substring(2)
+        + "\n";
   }
 
   @Test
   void helmChartRestoreScriptAlwaysPreservesOldData() throws Exception {
     Matcher script =
         Pattern.compile("(?s)sh -c '(rowan restore .*?)'")
-            .matcher(Files.readString(Path.of("../charts/rowan/README.md")));
+            .matcher(Files.readString(ROOT.resolve("docs/restore.md")));
     assertThat(script.find()).isTrue();
     String restore =
         "./"
@@ -240,7 +272,7 @@ class PagesIT {
   }
 
   private static String createCertificates() throws IOException {
-    return blockBelow("docs/security.md", "Create certificates");
+    return blockBelow("docs/start.md", "Create certificates");
   }
 
   /** kinecheck connects with kine's packages, as K3s does, using the settings in K3s' recipe. */
@@ -276,8 +308,8 @@ class PagesIT {
   void kamajiTenantCannotReadAnotherTenantsKeys() throws Exception {
     try (PageShell shell = new PageShell("kamaji")) {
       String certificates =
-          createCertificates() + "for user in root blue green; do issue $user ca; done\n";
-      String commands = blocks("docs/systems/kamaji.md");
+          createCertificates() + "for user in blue green; do issue $user ca; done\n";
+      String commands = blockBelow("docs/many-clusters.md", "Set up the store");
       String printed = shell.run(certificates + commands + TENANTS);
 
       // The documented command must set these flags, because nothing else compacts the store and
@@ -367,9 +399,7 @@ class PagesIT {
       put(server, "a", "b");
       String printed = shell.run(blocks("docs/troubleshooting.md"));
 
-      assertThat(printed)
-          .contains("compacted revision 3")
-          .containsPattern("http://127\\.0\\.0\\.1:" + server.port() + ", \\d+, 3");
+      assertThat(printed).contains("compacted revision 3");
     }
   }
 

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rowan.harness.Exec;
 import dev.rowan.it.Etcdctl;
 import dev.rowan.it.Server;
-import dev.rowan.it.runbooks.Runbooks.Row;
+import dev.rowan.it.runbooks.Runbooks.Step;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -20,24 +20,23 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Simulates an operator who follows each row of a runbook's table exactly. If a command fails, the
- * test fails.
+ * Simulates an operator who follows each step of a runbook exactly. If a command fails, the test
+ * fails.
  *
- * <p>The operator stops the members named in the row's second cell, and then follows the third
- * cell's instructions on each of them. If the third cell starts with its own list of members, as in
- * "On b, then c:", the instructions apply to those members instead.
+ * <p>A step applies to the members that it starts with, as in "On b, then c:", and otherwise to the
+ * member that the runbook is about.
  */
 final class Operator {
-  private static final Pattern HOST_PREFIX = Pattern.compile("^On ([^:]+):");
+  private static final Pattern HOST_PREFIX = Pattern.compile("^On ([a-z, ]+):");
   private static final Pattern INSTRUCTION =
       Pattern.compile(
-          "(?<wait>Wait for |Repeat )?`(?<code>[^`]+)`|\\]\\(#(?<runbook>[a-z-]+)\\)"
+          "(?<wait>Repeat )?`(?<code>[^`]+)`|\\]\\(#(?<runbook>[a-z-]+)\\)"
               + "|(?<file>[Ww]rite the file)|(?<printed>set the printed variables)");
 
   private final Runbooks runbooks;
   private final List<Machine> machines;
   private final Path directory = Server.newDirectory("operator");
-  private final Set<Row> followed = new HashSet<>();
+  private final Set<Step> followed = new HashSet<>();
 
   /** The output of the last command. */
   private String printed = "";
@@ -50,47 +49,32 @@ final class Operator {
     this.machines = machines;
   }
 
-  Set<Row> followed() {
+  Set<Step> followed() {
     return followed;
   }
 
-  /** Follows all rows of a runbook. */
-  void follow(String runbook) throws IOException {
-    for (Row row : runbooks.of(runbook)) {
-      follow(row);
+  /** Follows all steps of a runbook about the given member. */
+  void follow(String runbook, Machine subject) throws IOException {
+    for (Step step : runbooks.of(runbook)) {
+      followed.add(step);
+      followStep(step.text(), subject);
     }
   }
 
-  void follow(Row row) throws IOException {
-    followed.add(row);
-    if (row.stop().startsWith("each member in turn")) {
-      for (Machine machine : row.stop().endsWith("the leader last") ? leaderLast() : machines) {
-        machine.stop();
-        run(row, machine);
-      }
-      return;
-    }
-    List<Machine> stopped = named(row.stop());
-    stopped.forEach(Machine::stop);
-    Matcher hostPrefix = HOST_PREFIX.matcher(row.run());
-    List<Machine> hosts = hostPrefix.find() ? named(hostPrefix.group(1)) : stopped;
-    if (hosts.isEmpty()) {
-      hosts = machines.subList(0, 1);
-    }
-    // Run the steps that precede "Wait for" on all hosts first, because the awaited condition can't
-    // be met until every host has run them.
-    String[] parts = row.run().split("(?=Wait for `)", 2);
-    for (String part : parts) {
-      for (Machine machine : hosts) {
-        run(part, machine);
-      }
+  /** Follows the text of one step. */
+  void followStep(String step, Machine subject) throws IOException {
+    Matcher prefix = HOST_PREFIX.matcher(step);
+    for (Machine machine : prefix.find() ? hosts(prefix.group(1)) : List.of(subject)) {
+      run(step, machine);
     }
   }
 
-  /** Stops a member, and follows instructions that reverse a row. */
-  void undo(String instructions, Machine machine) throws IOException {
-    machine.stop();
-    run(instructions, machine);
+  private List<Machine> hosts(String text) {
+    return switch (text) {
+      case "each member in turn" -> machines;
+      case "each member in turn, the leader last" -> leaderLast();
+      default -> named(text);
+    };
   }
 
   private List<Machine> named(String text) {
@@ -105,17 +89,10 @@ final class Operator {
         .toList();
   }
 
-  private void run(Row row, Machine machine) throws IOException {
-    followed.add(row);
-    run(row.run(), machine);
-  }
-
   private void run(String text, Machine machine) throws IOException {
     for (MatchResult each : INSTRUCTION.matcher(text).results().toList()) {
       if (each.group("runbook") != null) {
-        for (Row row : runbooks.of(each.group("runbook"))) {
-          run(row, machine);
-        }
+        follow(each.group("runbook"), machine);
       } else if (each.group("file") != null) {
         machine.write(runbooks.file());
       } else if (each.group("printed") != null) {
@@ -131,6 +108,8 @@ final class Operator {
   private void execute(String code, Machine machine) throws IOException {
     if (code.startsWith("ETCD_")) {
       machine.set(code);
+    } else if (code.equals("systemctl stop rowan")) {
+      machine.stop();
     } else if (code.equals("systemctl start rowan")) {
       machine.start().awaitReady();
     } else if (code.equals("systemctl start --no-block rowan")) {

@@ -1,8 +1,5 @@
 package dev.rowan.it.runbooks;
 
-import static com.google.common.collect.MoreCollectors.onlyElement;
-
-import com.google.common.base.Splitter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,51 +8,42 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The parsed "Runbooks" section of docs/quorum.md.
+ * The runbooks for a quorum, from docs/quorum.md and docs/restore.md.
  *
  * @param file the environment variables that are common to all members
- * @param rows the rows of all tables in the section
+ * @param steps the numbered steps that contain a command
  */
-record Runbooks(List<String> file, List<Row> rows) {
+record Runbooks(List<String> file, List<Step> steps) {
   /**
-   * A row of a runbook's table.
+   * A numbered step.
    *
-   * @param runbook the anchor of the table's heading
+   * @param runbook the anchor of its heading
    */
-  record Row(String runbook, String see, String stop, String run) {}
+  record Step(String runbook, String text) {}
 
   static Runbooks read() throws IOException {
-    List<String> section =
-        Files.readAllLines(Path.of("../docs/quorum.md")).stream()
-            .dropWhile(line -> !line.equals("## Runbooks"))
-            .skip(1)
-            .takeWhile(line -> !line.startsWith("## "))
-            .toList();
-    List<Row> rows = new ArrayList<>();
+    List<String> lines = new ArrayList<>(section("quorum.md", "## Runbooks"));
+    lines.addAll(section("restore.md", "## Restore a quorum"));
+    List<Step> steps = new ArrayList<>();
     String runbook = "";
-    for (String line : section) {
-      if (line.startsWith("### ")) {
-        runbook = line.substring(4).toLowerCase(Locale.ROOT).replace("'", "").replace(' ', '-');
-      } else if (line.startsWith("| ") && !line.startsWith("| what you see |")) {
-        List<String> cells = Splitter.on('|').trimResults().splitToList(line);
-        rows.add(new Row(runbook, cells.get(1), cells.get(2), cells.get(3)));
+    for (String line : lines) {
+      if (line.startsWith("#")) {
+        runbook = line.replaceAll("#+ |'", "").toLowerCase(Locale.ROOT).replace(' ', '-');
+      } else if (line.matches("\\d\\. .*(`|\\]\\(#|rite the file).*")) {
+        steps.add(new Step(runbook, line.substring("1. ".length())));
       }
     }
-    return new Runbooks(section.stream().filter(line -> line.startsWith("ETCD_")).toList(), rows);
+    return new Runbooks(lines.stream().filter(line -> line.startsWith("ETCD_")).toList(), steps);
   }
 
-  /** Returns the given runbook's rows, skipping rows without commands. */
-  List<Row> of(String runbook) {
-    return steps().stream().filter(row -> row.runbook.equals(runbook)).toList();
+  private static List<String> section(String page, String heading) throws IOException {
+    return Files.readAllLines(Path.of("../docs", page)).stream()
+        .dropWhile(line -> !line.equals(heading))
+        .takeWhile(line -> line.equals(heading) || !line.startsWith("## "))
+        .toList();
   }
 
-  /** Finds a row in a runbook by the text in its first cell. */
-  Row row(String runbook, String see) {
-    return of(runbook).stream().filter(row -> row.see.contains(see)).collect(onlyElement());
-  }
-
-  /** Returns the rows of all runbooks, skipping rows without commands. */
-  List<Row> steps() {
-    return rows.stream().filter(row -> row.run.matches(".*(`|\\]\\(#|rite the file).*")).toList();
+  List<Step> of(String runbook) {
+    return steps.stream().filter(step -> step.runbook.equals(runbook)).toList();
   }
 }

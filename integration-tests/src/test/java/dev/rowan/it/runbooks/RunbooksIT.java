@@ -27,10 +27,8 @@ import org.junit.jupiter.api.Test;
 /** Causes each failure of a quorum, and repairs it by following the documented steps. */
 @Suite.Quorum
 final class RunbooksIT {
-  private static final String REPLACE = "replace-a-lost-member";
-
   /** The steps that the tests have followed, and the number of tests that have ended. */
-  private static final Set<Runbooks.Row> followed = new HashSet<>();
+  private static final Set<Runbooks.Step> followed = new HashSet<>();
 
   private static int ended;
 
@@ -50,7 +48,7 @@ final class RunbooksIT {
     operator = new Operator(runbooks, machines);
     Matcher certificates =
         Pattern.compile("(?s)```sh\n(.*?)```")
-            .matcher(Files.readString(Path.of("../docs/security.md")));
+            .matcher(Files.readString(Path.of("../docs/start.md")));
     assertThat(certificates.find()).isTrue();
     operator.shell("cd " + credentials.toAbsolutePath() + "\n" + certificates.group(1));
   }
@@ -89,7 +87,7 @@ final class RunbooksIT {
   void membersAreUpgraded() throws IOException {
     startQuorum();
 
-    operator.follow("upgrade");
+    operator.follow("upgrade", a);
 
     assertQuorumHealthy();
   }
@@ -106,7 +104,7 @@ final class RunbooksIT {
             () -> operator.shell(b.localize("etcdctl member add b --peer-urls=http://IP:2380")))
         .hasMessageContaining("--initial-cluster");
 
-    operator.follow("from-one-member-to-three");
+    operator.follow("from-one-member-to-three", a);
     assertQuorumHealthy();
   }
 
@@ -115,7 +113,7 @@ final class RunbooksIT {
     startQuorum();
     c.server().process().kill();
 
-    operator.follow(runbooks.row(REPLACE, "its data is intact"));
+    c.start().awaitReady();
     assertQuorumHealthy();
   }
 
@@ -140,7 +138,7 @@ final class RunbooksIT {
     assertThat(rejected.awaitExit()).isEqualTo(1);
     assertThat(rejected.log()).contains(String.valueOf(file.getFileName()));
 
-    operator.follow(runbooks.row(REPLACE, "a damaged file"));
+    operator.follow("replace-a-lost-member", c);
     assertQuorumHealthy();
   }
 
@@ -150,7 +148,7 @@ final class RunbooksIT {
     b.server().process().kill();
     c.server().process().kill();
 
-    operator.follow("when-the-majority-is-permanently-lost");
+    operator.follow("when-the-majority-is-permanently-lost", a);
 
     assertQuorumHealthy();
     allMembersAreLost();
@@ -164,7 +162,7 @@ final class RunbooksIT {
     machines.forEach(machine -> machine.server().process().kill());
     written.removeLast();
 
-    operator.follow("backup-and-restore");
+    operator.follow("restore-a-quorum", a);
     assertQuorumHealthy();
   }
 
@@ -174,26 +172,24 @@ final class RunbooksIT {
     c.server().process().kill();
     c.moveTo("10.0.0.9");
 
-    operator.follow("change-a-members-address");
+    operator.follow("change-a-members-address", c);
     assertQuorumHealthy();
   }
 
   @Test
   void theMembersChangeToTls() throws IOException {
     startQuorum();
-    for (Runbooks.Row step : runbooks.of("change-to-tls").reversed()) {
+    for (Runbooks.Step step : runbooks.of("change-to-tls").reversed()) {
       String undo =
-          step.run()
+          step.text()
               .replace("https", "http")
               .replace("=true", "=false")
               .replaceAll("=/run/credentials/[^`]*", "=");
-      for (Machine machine : machines) {
-        operator.undo(undo, machine);
-      }
+      operator.followStep(undo, a);
     }
     assertThat(operator.shell("etcdctl member list")).contains(a.localize("http://IP:2380"));
 
-    operator.follow("change-to-tls");
+    operator.follow("change-to-tls", a);
     assertQuorumHealthy();
     for (Machine machine : machines) {
       assertThat(operator.shell("etcdctl member list"))

@@ -1,6 +1,5 @@
 /**
- * Tests that follow the runbooks in docs/quorum.md word for word, using the flags from the systemd
- * unit.
+ * Tests that follow the runbooks for a quorum word for word, using the flags from the systemd unit.
  */
 @NullMarked
 package dev.rowan.it.runbooks;

@@ -5,7 +5,7 @@ package dev.rowan.it.tls;
  *
  * @param etcd the result expected from etcd: "in" (accepted), "out" (rejected), or a
  *     space-separated list with one result for each kind of connection
- * @param rowan the result expected from Rowan, which equals etcd's unless docs/compatibility.md
+ * @param rowan the result expected from Rowan, which equals etcd's unless docs/dev/differences.md
  *     lists the case
  */
 record Row<T>(String name, T input, String etcd, String rowan) {

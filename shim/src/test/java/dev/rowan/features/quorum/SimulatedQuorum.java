@@ -61,7 +61,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A lease expires, but never early.
  *   <li>No member exits on its own, unless it was removed or its disk was full.
  *   <li>A healthy majority accepts writes, even while another member's disk is stalled or full. The
- *       only exceptions are listed in docs/compatibility.md, and following their runbook loses no
+ *       only exceptions are listed in docs/limitations.md, and following their runbook loses no
  *       data.
  *   <li>Every acknowledged write reaches the archive.
  * </ol>

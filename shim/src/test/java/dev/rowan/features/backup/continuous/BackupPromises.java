@@ -25,7 +25,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the four guarantees in docs/backup.md against what clients wrote. Each assertion is
+ * Checks the four guarantees in docs/dev/faults.md against what clients wrote. Each assertion is
  * labelled with the number of its guarantee.
  */
 final class BackupPromises {
