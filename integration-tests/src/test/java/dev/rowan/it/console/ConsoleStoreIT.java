@@ -27,7 +27,7 @@ class ConsoleStoreIT extends OpenConsole {
   void healthyStoreSaysSoAndKeepsItsFiguresCurrent() {
     open("");
     awaitText("#problems", "No problems found.");
-    awaitText("#figures", "of 2 GiB (0 %)");
+    awaitText("#figures", "of 2 GiB (0%)");
     awaitText("#age", "as of ");
 
     shop.put("/later/key", "");

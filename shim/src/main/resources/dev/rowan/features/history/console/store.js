@@ -92,7 +92,7 @@ function figure(name, value, detail) {
 function share(name, used, most, label) {
   return figure(name, [
     size(used),
-    most > 0 && [h('span', {class: 'quiet'}, ` of ${size(most)} (${Math.round(100 * used / most)} %)`), h('meter', {min: 0, max: most, high: most * 0.8, value: used, 'aria-label': label})],
+    most > 0 && [h('span', {class: 'quiet'}, ` of ${size(most)} (${Math.round(100 * used / most)}%)`), h('meter', {min: 0, max: most, high: most * 0.8, value: used, 'aria-label': label})],
   ]);
 }
 
