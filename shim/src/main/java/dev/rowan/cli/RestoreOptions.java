@@ -136,7 +136,8 @@ final class RestoreOptions {
       SeededMember member = target.member();
       return new RevisionBump.Derived(
           record == null ? 0 : record.head().revision(),
-          member != null && member.members().size() > 1);
+          member != null && member.members().size() > 1,
+          0);
     }
     long amount = new FlagValue(FlagType.WHOLE, bump.text(), bump.label()).number();
     if (amount == 0 && CommandFlag.MARK_COMPACTED.isOn(given)) {

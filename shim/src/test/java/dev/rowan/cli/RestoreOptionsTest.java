@@ -27,7 +27,8 @@ class RestoreOptionsTest {
 
   private static Invocation restore(String file, boolean skipHashCheck, String sqlite) {
     return restore(
-        new RestoreSource(Path.of(file), null, skipHashCheck, new RevisionBump.Derived(0, false)),
+        new RestoreSource(
+            Path.of(file), null, skipHashCheck, new RevisionBump.Derived(0, false, 0)),
         sqlite);
   }
 

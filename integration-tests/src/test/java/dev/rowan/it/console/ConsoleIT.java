@@ -114,21 +114,26 @@ class ConsoleIT extends OpenConsole {
   @ParameterizedTest
   @CsvSource({
     "text=web, keys that contain \"web\"",
-    "below=/registry/configmaps/, keys below /registry/configmaps/"
+    "below=/registry/configmaps/, keys below /registry/configmaps/",
+    "at=DURING, keys deleted up to revision DURING"
   })
-  void filteredRestoreSaysThatItIsPartial(String filter, String keys) throws IOException {
-    String name = "filtered-" + filter.length();
+  void filteredRestoreSaysThatItIsPartial(String query, String description) throws IOException {
+    String name = "filtered-" + query.length();
     String namespace = "/registry/namespaces/" + name;
     String map = "/registry/configmaps/%s/web".formatted(name);
     String object =
         "{\"apiVersion\": \"v1\", \"kind\": \"%s\", \"metadata\": {\"name\": \"%s\"%s}}";
     shop.put(namespace, object.formatted("Namespace", name, ""));
     shop.put(map, object.formatted("ConfigMap", "web", ", \"namespace\": \"" + name + "\""));
-    shop.put(
-        namespace,
-        object.formatted("Namespace", name, ", \"deletionTimestamp\": \"2026-12-18T03:10:00Z\""));
+    long marked =
+        shop.put(
+            namespace,
+            object.formatted(
+                "Namespace", name, ", \"deletionTimestamp\": \"2026-12-18T03:10:00Z\""));
     shop.delete(map);
     shop.delete(namespace);
+    String filter = query.replace("DURING", String.valueOf(marked + 1));
+    String keys = description.replace("DURING", String.valueOf(marked + 1));
 
     open("deleted?namespace=" + name + "&" + filter);
     awaitText("tbody", "namespace " + name + ", 1 object only " + keys);

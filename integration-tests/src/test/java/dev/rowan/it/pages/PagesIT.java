@@ -184,7 +184,7 @@ class PagesIT {
             + " &\n";
     String restore =
         prompted("docs/restore.md", "rowan restore")
-            .replace("s3://backups/prod", "file://$PWD/archive");
+            .replace("s3://backups/prod", "file://$PWD/backups/rowan");
     try (PageShell shell = new PageShell("start")) {
       String printed =
           shell.run(
@@ -195,7 +195,7 @@ class PagesIT {
                   until rowan status | grep 'Backup  *saved'; do sleep 1; done
                   etcdctl put greeting hello
                   kill $! && wait $!
-                  mv default.rowan lost
+                  mkdir lost && mv default.rowan/rowan.db lost
                   """
                   + restore
                   + serve

@@ -67,13 +67,11 @@ public final class ArchiveRestore {
       ArchiveConfig from, @Nullable Moment at, RevisionBump bump, Target target, Progress progress)
       throws CommandException {
     try (Archive archive = from.openForCommand()) {
-      Restored restored =
-          restore(
-              archive,
-              at,
-              new Plan(chain -> bump.resolve(chain.last().time()), false, ""),
-              target,
-              progress);
+      RestorePoint newest = archive.newest(archive.generations());
+      long archived = newest == null ? 0 : newest.revision();
+      BumpChoice choice =
+          chain -> bump.above(archived, chain.revision()).resolve(chain.last().time());
+      Restored restored = restore(archive, at, new Plan(choice, false, ""), target, progress);
       if (restored == null) {
         throw empty(archive);
       }

@@ -23,6 +23,14 @@ public sealed interface RevisionBump {
   Fixed resolve(Instant saved) throws CommandException;
 
   /**
+   * Takes into account that the source has a later state than the restored one, as an archive does
+   * after an earlier restore.
+   */
+  default RevisionBump above(long newest, long restored) {
+    return this;
+  }
+
+  /**
    * Adds an amount to the restored revision.
    *
    * @param servedRevision a revision that clients are known to have seen, to which the amount is
@@ -51,8 +59,15 @@ public sealed interface RevisionBump {
    * @param servedRevision as in {@link Fixed}
    * @param severalMembers whether other members are restored too. Each would derive a different
    *     amount from its clock, so the operator must pass the same number to all of them
+   * @param lead how far the source's latest revision is ahead of the restored one
    */
-  record Derived(long servedRevision, boolean severalMembers) implements RevisionBump {
+  record Derived(long servedRevision, boolean severalMembers, long lead) implements RevisionBump {
+    @Override
+    public RevisionBump above(long newest, long restored) {
+      return new Derived(
+          Math.max(servedRevision, newest), severalMembers, Math.max(0, newest - restored));
+    }
+
     @Override
     public Fixed resolve(Instant saved) throws CommandException {
       Duration age = Duration.between(saved, Instant.now());
@@ -63,7 +78,7 @@ public sealed interface RevisionBump {
                     + " everything again. Add --bump-revision %s on every member. For a migration"
                     + " from a store that has had no writes since, --bump-revision 0 keeps the"
                     + " revisions")
-                .formatted(amount));
+                .formatted(amount + lead));
       }
       return new Fixed(amount, servedRevision);
     }

@@ -1,7 +1,7 @@
 // Lists deletions, grouped into incidents. An incident is a deleted namespace with its objects, or a set of
 // keys that were deleted together.
 
-import {moment} from './api.js';
+import {isRevision, moment} from './api.js';
 import {show} from './bytes.js';
 import {chart, firstPage, nextPage} from './changes.js';
 import {flat, h, keyText, notice, problem, timeText} from './elements.js';
@@ -114,7 +114,7 @@ function add(found, row, below) {
   if (!incident || (!isNear(incident) && !before)) {
     incident = {
       namespace, isWhole: before > 0, below: folder.startsWith(below) ? folder : below, key, object,
-      last: generated[0]?.first ?? revision, deleted: new Map(), kinds: new Set(),
+      last: generated[0]?.first ?? revision, lastMillis: generated[0]?.millis ?? millis, deleted: new Map(), kinds: new Set(),
     };
     found.open.set(id, incident);
     found.all.push(incident);
@@ -125,15 +125,26 @@ function add(found, row, below) {
   found.deletions++;
 }
 
+/** Returns whether an incident may have later deletions than the selected time or page includes. */
+function mayContinue({values: {at, page}}, {isWhole, namespace, key, last, lastMillis}) {
+  if (isWhole) {
+    // Kubernetes deletes the Namespace last.
+    return Boolean(at || page) && !key.endsWith(`/namespaces/${namespace}`);
+  }
+  const end = page ? String(parseInt(page)) : at;
+  return Boolean(end) && (isRevision(end) ? end - last <= PAUSE_REVISIONS : Date.parse(end) - lastMillis <= PAUSE_MS);
+}
+
 function table(place, all) {
   return h('table', {class: 'list stacked incidents'},
     h('thead', {}, h('tr', {}, timeHead(), h('th', {}, 'Deleted'), h('th', {}, 'Now'), h('td', {colspan: 2}))),
     h('tbody', {}, all.toSorted((one, other) => other.first - one.first).map(each => {
       const scope = {below: each.below, namespace: each.namespace, text: place.values.text};
-      const part = narrowing({values: scope});
+      const cut = mayContinue(place, each) ? each.last : '';
+      const part = narrowing({values: {...scope, cut}});
       const back = [...each.deleted.values()].filter(Boolean).length;
       const href = link(place, 'incident', {
-        ...scope, noise: place.values.noise, since: each.before, until: each.last, whole: each.isWhole ? 1 : '', at: '',
+        ...scope, cut, noise: place.values.noise, since: each.before, until: each.last, whole: each.isWhole ? 1 : '', at: '',
       });
       return h('tr', {},
         h('td', {class: 'time'}, timeText(each.millis, 'short')),

@@ -65,12 +65,14 @@ export function isFiltered(place) {
  * them. Returns null if there are none.
  */
 export function narrowing(place, view = place.view) {
-  const {below: prefix = '', namespace, text} = place.values;
+  const {below: prefix = '', namespace, text, cut} = place.values;
   const isPartOfCluster = namespace && !'/registry/'.startsWith(prefix) && !prefix.endsWith('/registry/');
-  const filters = [isPartOfCluster && `below ${show(prefix)}`, text && `that contain "${show(text)}"`].filter(Boolean);
+  const filters = [
+    isPartOfCluster && `below ${show(prefix)}`, text && `that contain "${show(text)}"`, cut && `deleted up to revision ${Number(cut)}`,
+  ].filter(Boolean);
   return filters.length === 0 ? null : {
     keys: `keys ${filters.join(' ')}`,
-    href: link(place, view, {below: isPartOfCluster ? '' : prefix, namespace, noise: place.values.noise}),
+    href: link(place, view, {below: isPartOfCluster ? '' : prefix, namespace, noise: place.values.noise, ...(cut && {at: ''})}),
   };
 }
 

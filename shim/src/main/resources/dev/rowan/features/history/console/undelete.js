@@ -170,10 +170,10 @@ function step(job, secrets, id, label, ownership) {
   return [h('p', {}, button), result];
 }
 
-function fileNameOf({name, at, part}, suffix) {
+function fileNameOf({name, at, part, without}, suffix) {
   const moment = isRevision(at) ? at : local(Date.parse(at)).replaceAll(':', '');
   const clean = show(name).split('/').filter(Boolean).at(-1)?.replace(/[^A-Za-z0-9.-]+/g, '-') || 'store';
-  return `rowan-${clean}-${moment}${part ? '-partial' : ''}${suffix}.yaml`;
+  return `rowan-${clean}-${moment}${part || without.size > 0 ? '-partial' : ''}${suffix}.yaml`;
 }
 
 function save({parts, included}, part, fileName, ownership) {
