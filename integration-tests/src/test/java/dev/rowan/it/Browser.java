@@ -204,11 +204,12 @@ public final class Browser implements AutoCloseable {
   /** Makes new requests fail, or succeed again. */
   public void setOffline(boolean offline) {
     chromium("Network.enable", new JsonObject());
-    String conditions =
-        "{\"offline\": %b, \"latency\": 0, \"downloadThroughput\": -1, \"uploadThroughput\": -1}";
-    chromium(
-        "Network.emulateNetworkConditions",
-        JsonParser.parseString(conditions.formatted(offline)).getAsJsonObject());
+    JsonObject conditions = new JsonObject();
+    conditions.addProperty("offline", offline);
+    conditions.addProperty("latency", 0);
+    conditions.addProperty("downloadThroughput", -1);
+    conditions.addProperty("uploadThroughput", -1);
+    chromium("Network.emulateNetworkConditions", conditions);
   }
 
   /**

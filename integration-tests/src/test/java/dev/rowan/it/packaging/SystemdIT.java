@@ -64,7 +64,7 @@ final class SystemdIT {
   }
 
   private static void assertInstalledFilesWork(SystemdMachine machine) {
-    assertThat(machine.run("man rowan | grep -A1 -e --data-dir.\\<"))
+    assertThat(machine.run("man rowan | tr -s ' ' | grep -A1 -e --data-dir.\\<"))
         .contains("Directory of the SQLite database");
     assertThat(machine.run(". /usr/share/bash-completion/completions/rowan; complete -p rowan"))
         .contains("_rowan");

@@ -26,9 +26,7 @@ public sealed interface RevisionBump {
    * Takes into account that the source has a later state than the restored one, as an archive does
    * after an earlier restore.
    */
-  default RevisionBump above(long newest, long restored) {
-    return this;
-  }
+  RevisionBump above(long newest, long restored);
 
   /**
    * Adds an amount to the restored revision.
@@ -39,6 +37,11 @@ public sealed interface RevisionBump {
   record Fixed(long amount, long servedRevision) implements RevisionBump {
     @Override
     public Fixed resolve(Instant saved) {
+      return this;
+    }
+
+    @Override
+    public RevisionBump above(long newest, long restored) {
       return this;
     }
 
