@@ -11,6 +11,7 @@ import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
 import dev.rowan.it.SteadyLeader;
 import dev.rowan.it.conformance.Requests;
+import dev.rowan.proto.etcdserverpb.StatusRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -72,6 +73,8 @@ final class QuorumMetricsIT {
           var _ = client.kv().put(Requests.put("key" + i, "value").build());
         }
         var _ = client.kv().range(Requests.all().build());
+        // The dashboard has a panel for the other methods, which have series only once called.
+        var _ = client.maintenance().status(StatusRequest.getDefaultInstance());
       }
     }
     members.forEach(member -> assertThat(Scrape.fetch(member.port(), "/readyz")).isEqualTo("ok\n"));
