@@ -75,7 +75,7 @@ final class KineSwapIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sqlite", "postgres", "mysql"})
-  void kineServesTheCopiedWritesAndAWatchResumes(String kind) throws Exception {
+  void kineServesTheCopiedWritesAndAResumedWatchMissesNothing(String kind) throws Exception {
     String store = Rowan.newFile();
     String table =
         switch (kind) {
@@ -109,8 +109,16 @@ final class KineSwapIT {
         assertThat(api.get(MAPS + "/before").body()).isEqualTo(before);
         try (Stream<String> watch =
             api.watch(MAPS + "?watch=true&labelSelector=swap&resourceVersion=" + seen)) {
-          assertThat(watch.iterator().next()).contains("ADDED", "after");
+          // kube-apiserver lists again if its own watch was behind the store's last revision.
+          assertThat(watch.iterator().next())
+              .satisfiesAnyOf(
+                  event -> assertThat(event).contains("ADDED", "after"),
+                  event -> assertThat(event).contains("ERROR", "too old resource version"));
         }
+        String after =
+            ConfigMapLoad.version(
+                JsonParser.parseString(api.get(MAPS + "/after").body()).getAsJsonObject());
+        assertThat(Long.parseLong(after)).isGreaterThan(Long.parseLong(seen));
         // kine rejects the updates of kube-apiserver 1.38, so this has the form of earlier
         // versions.
         String key = "/registry/configmaps/kube-system/before";
