@@ -492,6 +492,8 @@ final class SyncCommandTest {
     }
 
     assertThat(succeeds(run(restore)).out()).startsWith("nothing was restored");
+    restore[1] = "file://" + directory.resolve("unmounted");
+    assertThat(succeeds(run(restore)).out()).startsWith("nothing was restored");
 
     try (Tenants restored = other()) {
       assertThat(restored.values("/a/")).isEqualTo(Map.of("pods/x", "2"));

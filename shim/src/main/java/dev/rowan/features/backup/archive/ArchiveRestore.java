@@ -43,7 +43,7 @@ public final class ArchiveRestore {
 
   /** Chooses how far to raise the revision, once the state to restore has been found. */
   public interface BumpChoice {
-    RevisionBump.Fixed choose(RestoreChain chain) throws CommandException;
+    RevisionBump.Fixed choose(RestoreChain chain, long newestRevision) throws CommandException;
   }
 
   /**
@@ -67,10 +67,8 @@ public final class ArchiveRestore {
       ArchiveConfig from, @Nullable Moment at, RevisionBump bump, Target target, Progress progress)
       throws CommandException {
     try (Archive archive = from.openForCommand()) {
-      RestorePoint newest = archive.newest(archive.generations());
-      long archived = newest == null ? 0 : newest.revision();
       BumpChoice choice =
-          chain -> bump.above(archived, chain.revision()).resolve(chain.last().time());
+          (chain, newest) -> bump.above(newest, chain.revision()).resolve(chain.last().time());
       Restored restored = restore(archive, at, new Plan(choice, false, ""), target, progress);
       if (restored == null) {
         throw empty(archive);
@@ -109,9 +107,10 @@ public final class ArchiveRestore {
       RunningQuorumCheck.check(archive, chain.generation());
     }
     String warning = warning(archive, at, chain);
-    long revision = plan.bump.choose(chain).apply(chain.revision());
-    long revisionBump = revision - chain.revision();
     RestorePoint newest = end.newest();
+    long revision =
+        plan.bump.choose(chain, newest == null ? 0 : newest.revision()).apply(chain.revision());
+    long revisionBump = revision - chain.revision();
     boolean whole =
         at == null
             || (newest != null

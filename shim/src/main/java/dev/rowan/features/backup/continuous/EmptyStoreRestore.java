@@ -90,7 +90,7 @@ public final class EmptyStoreRestore {
       }
       var plan =
           new ArchiveRestore.Plan(
-              this::begin,
+              (chain, _) -> begin(chain),
               true,
               writer == WriterLiveness.Verdict.GONE ? liveness.activityMarker() : "");
       ArchiveRestore.Restored restored =

@@ -126,7 +126,7 @@ final class SimulatedServer {
 
   static void restore(World world, Endpoint disk, Moment at)
       throws IOException, LogException, CommandException {
-    var plan = new ArchiveRestore.Plan(_ -> RevisionBump.NONE, false, "");
+    var plan = new ArchiveRestore.Plan((_, _) -> RevisionBump.NONE, false, "");
     var target = new ArchiveRestore.Target(disk, null);
     var _ = ArchiveRestore.restore(world.archive(world.bucket), at, plan, target, Progress.IGNORED);
   }
